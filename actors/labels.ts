@@ -199,6 +199,7 @@ export const taskLabels: ChartLabels = {
     isQueued: 'its name is in use',
     isLater: 'it starts later',
     hasBackoff: 'it is a daemon',
+    isFinishing: 'it is unfinished, and is to be finished',
     isDelivered: 'its refused message was delivered',
   },
 };

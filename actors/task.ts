@@ -25,6 +25,8 @@ export const taskMachine = setup({
       taskGuards.isLater(event),
     /** The task kept a refused message, which a retry has delivered. */
     isDelivered: ({ event }) => event.type === 'task.completed' && taskGuards.isDelivered(event),
+    /** The cancelled run is unfinished, and is retried with `finish`. */
+    isFinishing: ({ event }) => event.type === 'task.retried' && taskGuards.isFinishing(event),
     /** The task is a daemon, which waits after a loss. */
     hasBackoff: ({ event }) => event.type === 'task.attemptLost' && taskGuards.hasBackoff(event),
   },
@@ -104,6 +106,6 @@ export const taskMachine = setup({
       id: 'failed',
       on: { 'task.retried': [{ guard: 'isGated', target: '#awaiting_approval' }, { target: '#pending' }] },
     },
-    cancelled: { type: 'final' },
+    cancelled: { on: { 'task.retried': { guard: 'isFinishing', target: '#pending' } } },
   },
 });

@@ -55,7 +55,7 @@ const AgentSchema = Type.Object(
 const ListedTaskSchema = Type.Object(
   {
     ...pick(task, 'id', 'type', 'name', 'status', 'priority', 'target'),
-    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt', 'diverged'),
+    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt', 'diverged', 'unfinished'),
   },
   closed,
 );

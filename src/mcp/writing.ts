@@ -149,7 +149,7 @@ export const cancelTool = toolOf({
   takes: Closed(pick(CancelSchema.properties, 'id', 'force', 'cleanup')),
   says: {
     id: 'task id',
-    force: 'skip its cleanup and last tries',
+    force: 'skip its cleanup and last tries; dismiss an unfinished run',
     cleanup: 'after a restore: undo its work',
   },
   gives: shapeOf(Closed({ ...changedFields, lastTries: Type.Optional(Type.Integer()) }), new Map()),

@@ -1,7 +1,7 @@
 /** The panel of one task, for a version that was rolled back and for large values. */
 import { describe, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
-import { defineTask } from '../../src/index.ts';
+import { defineTask, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { changedOrder } from '../support/changed-order.ts';
 import { faultsOn } from './accessibility.ts';
@@ -43,6 +43,32 @@ describe.skipIf(hasNoBrowser)('the task panel', () => {
     await page.getByText(`conclave retry ${id} --from label`).waitFor();
     expect(await faultsOn(page)).toEqual([]);
     await page.getByRole('button', { name: 'Retry', exact: true }).waitFor();
+  });
+
+  test('names the steps of an unfinished run, and finishes it', async () => {
+    const released: string[] = [];
+    const busy = Object.assign(new Error('too many requests'), { status: 429 });
+    const trip = defineWorkflow('trip').handle(async (_, { step }) => {
+      await step('book-car', () => Promise.reject(new DoNotRetry('sold out'))).catch(() => undefined);
+      await step('release-hotel', () => void released.push('hotel'));
+      await step(
+        'release-flight',
+        ({ attempt }) => (attempt === 1 ? Promise.reject(busy) : released.push('flight')),
+        { backoff: { firstMs: 3_600_000 } },
+      );
+    });
+    await join({ id: 'travel', capabilities: ['travel'], tasks: [trip] });
+    const task = { task_type: 'trip', name: 'trip-7', required_capabilities: ['travel'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    await expect.poll(() => call(`tasks/${id}`)).toMatchObject({ status: 'suspended' });
+    const page = await open(`#/tasks/${id}`);
+    await page.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await page.getByRole('alertdialog').getByRole('button', { name: 'Cancel the task' }).click();
+    await page.getByText('cancelled, and unfinished at release-flight').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Finish', exact: true }).click();
+    await page.getByRole('alertdialog').getByRole('button', { name: 'Finish it' }).click();
+    await expect.poll(() => released).toEqual(['hotel', 'flight']);
   });
 
   test('leaves the list room for its reasons, and the time in a state says from when it counts', async () => {

@@ -364,3 +364,74 @@ def test_a_successor_inherits_the_cancellation(app, shop, serve, fleet):
     with pytest.raises(conclave.TaskFailed, match="cancelled"):
         result(run)
     assert shop.calls == ["charge", "close"]
+
+
+async def in_a_row(ctx, shop):
+    for name in ("charge", "ship", "mail"):
+        await shop.step(ctx, name)
+
+
+async def with_two_undos(ctx, shop):
+    shop.errors = {"book": [Declined]}
+    try:
+        await shop.step(ctx, "book")
+    except Declined:
+        await in_a_row(ctx, shop)
+        raise
+
+
+async def beside_a_wait(ctx, shop):
+    await asyncio.gather(ctx.receive("never"), in_a_row(ctx, shop))
+
+
+async def with_a_refund(ctx, shop):
+    try:
+        await beside_a_wait(ctx, shop)
+    except Exception:
+        await shop.step(ctx, "refund")
+        raise
+
+
+@pytest.mark.parametrize(
+    ("program", "unfinished"),
+    [
+        (in_a_row, {"steps": ["ship"]}),
+        (with_two_undos, {"steps": ["ship"], "needsAttention": True}),
+        (beside_a_wait, {"steps": ["ship"]}),
+        (with_a_refund, None),
+    ],
+)
+def test_a_retry_finishes_an_unfinished_run(app, shop, serve, fleet, program, unfinished):
+    @app.workflow(f"order-{next(NUMBERS)}", errors=[Declined])
+    async def order(ctx):
+        shop.attempt = ctx._host._attempt
+        await program(ctx, shop)
+
+    shop.slow = {"charge"}
+    serve()
+    shop.cancel_during(run := fleet.submit(order), "charge")
+    assert until_status(run, "cancelled").get("unfinished") == unfinished
+    with pytest.raises(conclave.TaskFailed) as failed:
+        result(run)
+    assert failed.value.unfinished == (unfinished and unfinished["steps"])
+    if unfinished is not None:
+        shop.calls.clear()
+        run.retry(finish=True)
+        assert "unfinished" not in until_status(run, "cancelled")
+        assert shop.calls == ["ship", "mail"]
+
+
+def test_a_retry_finishes_a_step_that_got_no_last_try(app, shop, serve, fleet):
+    @app.workflow()
+    async def refused(ctx):
+        await shop.step(ctx, "charge")
+        await asyncio.gather(ctx.receive("never"), shop.step(ctx, "ship", backoff=7200))
+
+    shop.errors = {"ship": [ConnectionRefusedError]}
+    serve()
+    until_status(run := fleet.submit(refused), "suspended")
+    run.cancel()
+    assert until_status(run, "cancelled")["unfinished"] == {"steps": ["ship"], "needsAttention": True}
+    run.retry(finish=True)
+    assert "unfinished" not in until_status(run, "cancelled")
+    assert shop.calls == ["charge", "ship", "ship"]

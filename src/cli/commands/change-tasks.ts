@@ -15,6 +15,7 @@ import { namesAndRest, countsByType } from '../../lib/name-list.ts';
 import { actorLabelOf, onTask, taskArgument } from '../input/task-argument.ts';
 import { counted } from '../../lib/counted.ts';
 import { callLabel } from '../../domain/workflows/current-call.ts';
+import { finishingText } from '../../domain/tasks/unfinished.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -30,6 +31,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly askAgain?: true;
   readonly despiteHook?: true;
   readonly now?: true;
+  readonly finish?: true;
 }
 
 const filters = ['status', ...taskFilterNames, 'all'] as const;
@@ -67,7 +69,7 @@ export function addCancel(program: Command): void {
   )
     .option(
       '--force',
-      'end tasks now, without a cleanup or a last try; also end actors, and discard their state',
+      'end tasks now, without a cleanup or a last try; also end actors, and discard their state; dismiss unfinished runs',
     )
     .option('--cleanup', 'in a fleet that a restore holds: let runs that have begun clean up');
 }
@@ -97,9 +99,17 @@ export function addRetry(program: Command): void {
     async (
       { fleet, print, shared },
       id,
-      { fresh, from, only, skip, call, askAgain, now, dryRun, despiteHook },
+      { fresh, from, only, skip, call, askAgain, now, finish, yes, dryRun, despiteHook },
     ) => {
-      const request = { despiteHook, fresh, from, only, skip, call, askAgain, now };
+      const request = { despiteHook, fresh, from, only, skip, call, askAgain, now, finish };
+      if (finish === true) {
+        const plan = await fleet.planRetry(id, request);
+        const text = `finishing task ${id} ${finishingText({ steps: plan.repeats })}`;
+        const isMeant = dryRun !== true && (yes === true || (await isConfirmed(`${text}; go on?`)));
+        if (isMeant) await fleet.retry(id, { ...request, onWarning: () => undefined });
+        print({ id, ...plan }, () => `${text}; ${isMeant ? 'it is queued' : 'nothing was changed'}`);
+        return;
+      }
       const actor = (skip === true ? await actorLabelOf(fleet, id) : null) ?? `actor ${id}`;
       const { retryWarnings } = await import('../output/retry-warnings.ts');
       const warnings = call !== undefined ? [] : await retryWarnings(fleet, id, request, dryRun === true);
@@ -127,6 +137,7 @@ export function addRetry(program: Command): void {
     .option('--ask-again', 'open a new vote for each task whose vote expired without a rejecting ballot')
     .option('--now', 'end the pause between two tries; with a filter, no failed task is retried')
     .option('--despite-hook', 'retry although onFailure is open or has begun a step, which may undo the work')
+    .option('--finish', 'with an id: run the steps that a cancelled run has left undone, and go on')
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
     .option(
       '--from <step>',
@@ -209,7 +220,7 @@ function checkChoice(id: string | undefined, options: object): void {
   const first = [...filters, 'before'].find((key) => key in options);
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
-  const single = ['fresh', 'from', 'only', 'skip', 'call'].find((key) => key in options);
+  const single = ['fresh', 'from', 'only', 'skip', 'call', 'finish'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))

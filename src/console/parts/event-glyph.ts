@@ -29,6 +29,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   'task.messageDropped': 'skipped',
   'task.cleanupStarted': 'cancelled',
   'task.descendantsCancelled': 'cancelled',
+  'task.dismissed': 'cancelled',
   'task.cancelled': 'cancelled',
   'task.cancelling': 'cancelled',
   'task.deleted': 'cancelled',

@@ -43,6 +43,7 @@ function isUnfit(state: FleetState, task: Task): boolean {
 function isNeeded(state: FleetState, task: Task): boolean {
   const { id, type, options: { name } = {} } = task.spec;
   return (
+    task.unfinished?.needsAttention === true ||
     hasEarlierTask(state, task) ||
     state.backlogs.has(name === undefined ? firstIdOf(state, id) : nameKeyOf(type, name)) ||
     state.dueHooks.has(id) ||

@@ -49,6 +49,7 @@ export function taskBytes(task: Task): number {
   if (task.daemon !== undefined) bytes += valueBytes({ daemon: task.daemon });
   if (task.keySeed !== undefined) bytes += bytesInSnapshot.keySeed;
   if (task.payloadDigest !== undefined) bytes += valueBytes({ payloadDigest: task.payloadDigest });
+  if (task.unfinished !== undefined) bytes += valueBytes({ unfinished: task.unfinished });
   if (task.reduced !== undefined) bytes += valueBytes({ reduced: task.reduced });
   if (task.routedBy !== undefined) bytes += valueBytes({ routedBy: task.routedBy });
   if ((task.addedTags ?? task.inheritedTags) !== undefined)

@@ -20,13 +20,16 @@ export function isRun({ spec, durable }: Task): boolean {
 export const SMALL_RUN_BYTES = 2_048;
 
 /**
- * Call when the task may have ended, while it counts in no total. Only a failed task can be retried, so the mark is final.
+ * Call when the task may have ended, while it counts in no total. Only a failed or unfinished task can be retried, so the mark is final.
  * Moving a small run to the value stream would cost a write, an
  * event and work on every replica, to save a few hundred bytes. So it is compressed where it is.
  */
 export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task): void {
   const mayBeSmall =
-    task.endedAt !== null && task.error === null && task.segments === undefined && isRun(task);
+    task.endedAt !== null &&
+    task.error === null &&
+    (task.segments ?? task.unfinished) === undefined &&
+    isRun(task);
   if (mayBeSmall && format >= introducedIn.smallRuns && taskBytes(task) <= SMALL_RUN_BYTES)
     task.isSmallRun = true;
 }

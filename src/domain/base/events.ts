@@ -109,12 +109,22 @@ export interface Discards {
   readonly from?: string;
   /** The latest failure and the tries of this step, and nothing else. */
   readonly only?: string;
+  /** The `Cancelled` of these steps of an unfinished run, which go on as its cleanup. */
+  readonly finishes?: readonly string[];
 }
 
 export type { ErrorCause, TaskError } from './task-error.ts';
 
 /** The `name` of the error of a task that failed because its children did. */
 export const CHILD_FAILED = 'ChildFailed';
+
+/** What a cancelled run has left undone. */
+export interface Unfinished {
+  /** The last step that each branch was refused, or the waits of a cleanup that ran out of time. */
+  readonly steps: readonly string[];
+  /** A step may be a compensation or has failed tries, or the cleanup has not ended. */
+  readonly needsAttention?: true;
+}
 
 /** What made an attempt fail, as its agent reported. */
 export interface Blame {
@@ -130,6 +140,8 @@ export interface Blame {
   readonly isCleanup?: true;
   /** The default tries of the task, of a step or of a child have run out, so the error is no answer. */
   readonly isExhausted?: true;
+  /** Only in the report that ends a cleanup. It is stored with the task, and not with the attempt. */
+  readonly unfinished?: Unfinished;
 }
 
 export type AttemptEnd = (typeof attemptEnds)[number];
@@ -310,6 +322,7 @@ interface EventFields extends FeatureEventFields {
       readonly error?: TaskError;
       /** The step that threw `error`. */
       readonly blame?: Blame;
+      readonly unfinished?: Unfinished;
     };
   'task.retried': OfTask &
     Asked &
@@ -337,6 +350,7 @@ const besideLifecycle = [
   'task.cleanupStarted',
   'task.cleanupHeld',
   'task.descendantsCancelled',
+  'task.dismissed',
   'task.lowered',
   'task.callDropped',
   'task.tagged',

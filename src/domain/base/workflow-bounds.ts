@@ -88,3 +88,6 @@ export const CLEANUP_MS = 604_800_000;
 export const CANCEL_GRACE_MS = 10_000;
 /** A step between two tries gets a last one only if that can begin this soon after the cancellation. */
 export const LAST_TRY_WITHIN_MS = 60_000;
+
+/** An unfinished run lists this many steps. Finishing it brings up any others. */
+export const UNFINISHED_STEPS_MAX = 100;

@@ -5,6 +5,10 @@ import { recordKinds } from '../workflows/step-kinds.ts';
 
 /** The blame as it is stored. It has `isPayload` only if the task is to fail at once, and to free its name. */
 export function storedBlameOf(task: Task, blame: Blame | undefined): Blame | undefined {
+  if (blame?.unfinished !== undefined && task.durable?.cleanup === undefined) {
+    const { unfinished: _, ...others } = blame;
+    return storedBlameOf(task, others);
+  }
   if (blame?.isPayload !== true || !hasBegun(task)) return blame;
   const { isPayload: _, ...others } = blame;
   return others;

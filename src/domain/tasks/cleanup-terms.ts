@@ -96,7 +96,7 @@ function hasGoneOn(task: Task): boolean {
 }
 
 /** Actors, machines and their tasks, failure hooks, sources and daemons have rules of their own. An actor has begun a call before its first state. */
-function isOrdinaryWork(task: Task): boolean {
+export function isOrdinaryWork(task: Task): boolean {
   const { spec, durable, daemon } = task;
   if ((daemon ?? durable?.call ?? spec.failure ?? spec.source ?? spec.parent?.actor) !== undefined)
     return false;

@@ -66,6 +66,8 @@ export interface TaskChoice {
   readonly diverged?: true | undefined;
   /** The task is suspended or diverged, and has not read a message that it was sent. For an actor, that is a call which has not ended. */
   readonly unread?: true | undefined;
+  /** The run was cancelled, and has left steps undone. With this filter, a forced bulk cancellation dismisses these runs. */
+  readonly unfinished?: true | undefined;
 }
 
 export type TaskFilterName = keyof TaskChoice;
@@ -263,13 +265,19 @@ const taskFilters: Rows = {
     help: 'that are suspended or diverged, and hold a message that they have not read',
     matches: waitsWithUnread,
   },
+  unfinished: {
+    value: 'flag',
+    placeholder: '',
+    help: 'that were cancelled, and have left steps undone',
+    matches: ({ unfinished }) => unfinished !== undefined,
+  },
 };
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
 
 export const versionFilters = ['onVersion', 'startVersion'] as const;
 /** The filters whose index is built only once it is asked for, by examining every task. */
-export const detailFilters = ['step', 'unread', ...versionFilters] as const;
+export const detailFilters = ['step', 'unread', 'unfinished', ...versionFilters] as const;
 
 export function needsDetails(choice: TaskChoice): boolean {
   return detailFilters.some((name) => choice[name] !== undefined);

@@ -15,8 +15,11 @@ import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED, type AskAgain } from
 import type { DespiteHook } from './hook-retries.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
+import { finishingText, obstacleToFinishing } from './unfinished.ts';
 
-export interface RetryRequest extends Omit<Discards, 'dropped'>, AskAgain, DespiteHook {
+export interface RetryRequest extends Omit<Discards, 'dropped' | 'finishes'>, AskAgain, DespiteHook {
+  /** Continues a cancelled run that is unfinished. */
+  readonly finish?: boolean;
   /** With `skip`: the number of the actor's call that is dropped. */
   readonly call?: number;
   /** Ends a pause between tries. It is an option so that a watchdog's plain retries cannot defeat the backoff. */
@@ -26,9 +29,10 @@ export interface RetryRequest extends Omit<Discards, 'dropped'>, AskAgain, Despi
 /** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
 export function lackedByRetry(
   task: Task,
-  { from, only, fresh, skip, call }: RetryRequest,
+  { from, only, fresh, skip, call, finish }: RetryRequest,
 ): 'core' | DurableValue[] | null {
   const { status, segments, durable, cold } = task;
+  if (finish === true) return cold !== undefined && task.unfinished !== undefined ? 'core' : null;
   // Only the call that an actor is in has records.
   if (call !== undefined) return cold !== undefined && call === durable?.call ? 'core' : null;
   const isRestart = (from ?? only) !== undefined || fresh === true || skip === true;
@@ -52,6 +56,17 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   const [option] = Object.keys(
     given({ from, only, call, fresh: fresh || undefined, skip: skip || undefined }),
   );
+  if (request.finish === true) {
+    if (option !== undefined || now === true || request.askAgain === true)
+      return wrongField('finish', 'must not be given with another option');
+    const obstacle = obstacleToFinishing(state, task);
+    return obstacle === null ? null : refused('CONFLICT', obstacle);
+  }
+  if (task.unfinished !== undefined)
+    return refused(
+      'CONFLICT',
+      `task ${spec.id} is cancelled; a retry with \`finish\` (\`--finish\`) ${finishingText(task.unfinished)}`,
+    );
   if (spec.refused !== undefined && option !== undefined)
     return wrongField(option, `must not be given, since task ${spec.id} only keeps a refused message`);
   if (call !== undefined) {

@@ -68,6 +68,7 @@ export const taskFields = {
   hasFreedName: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'drop' },
   usedTries: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
   hasHookStep: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'drop' },
+  unfinished: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'drop' },
 } as const satisfies { [Name in keyof Task]-?: Row<Task[Name]> & { retry: 'keep' | 'drop' } };
 
 export const specFields = {

@@ -23,7 +23,8 @@ export function stepNamesOf(saved: Saved): Set<string> {
 }
 
 /** The names that a retry forgets: the step `from`, or the wait that read a dropped message, and what ended after it. */
-export function forgottenBy(saved: Saved, { from, only, dropped = [] }: Discards): Set<string> {
+export function forgottenBy(saved: Saved, { from, only, finishes, dropped = [] }: Discards): Set<string> {
+  if (finishes !== undefined) return new Set(finishes.flatMap((step) => refusalOf(saved, step) ?? []));
   if (only !== undefined) return new Set([only, latestFailureOf(saved, only)?.name ?? only]);
   const forgotten = new Set(from === undefined ? [] : [from]);
   for (const { name, journal } of saved.values())
@@ -41,6 +42,17 @@ export function forgottenBy(saved: Saved, { from, only, dropped = [] }: Discards
     places.filter(({ order }) => order === undefined),
   );
   return forgotten;
+}
+
+/** The name of the record that says that the step has got `Cancelled`. In Python, it may also prove that the only try has begun, and then stays. */
+function refusalOf(saved: Saved, step: string): string | undefined {
+  const { name, journal, value } = [latestFailureOf(saved, step), saved.get(step)].findLast(isRefusal) ?? {};
+  return journal === undefined || value === '{"isOnce":true}' ? undefined : name;
+}
+
+/** Python records a cancellation for one operation, and withdraws the others. */
+function isRefusal(record: DurableValue | undefined): boolean {
+  return record?.journal?.mark === 'cancelled' || record?.journal?.mark === 'withdrawn';
 }
 
 /** A name that is used again has a stored failure for each use. */

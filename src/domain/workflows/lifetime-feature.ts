@@ -11,11 +11,14 @@ import { stopChildren } from './stops.ts';
 import { isDiverged, removeMessage } from './workflow-state.ts';
 import { hasFailedCleanup } from './failed-children.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { taskBytes } from '../base/bytes.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
 
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
     'task.cleanupStarted': applyCleanupStarted,
     'task.cleanupHeld': applyCleanupHeld,
+    'task.dismissed': applyDismissed,
     'task.descendantsCancelled': (state, { id }) =>
       abandonDescendants(state, present(state.tasks.get(id), 'task ', id)),
   },
@@ -47,11 +50,28 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
 }
 
-/** Call for the retry of a failed task. A cleanup that has failed goes on with its whole time, unless the retry begins the run anew. */
-export function retryCleanup(state: FleetState, task: Task, { fresh, from }: EventOf<'task.retried'>): void {
+function applyDismissed(state: FleetState, { id }: EventOf<'task.dismissed'>): void {
+  const task = present(state.tasks.get(id), 'task ', id);
+  const bytes = taskBytes(task);
+  delete task.unfinished;
+  addGrowth(state, task, taskBytes(task) - bytes);
+  task.changed = state.sequence;
+}
+
+/** Call for the retry of a failed or unfinished task. A cleanup that has failed goes on with its whole time, unless the retry begins the run anew. */
+export function retryCleanup(
+  state: FleetState,
+  task: Task,
+  { fresh, from, finishes }: EventOf<'task.retried'>,
+): void {
   const { durable } = task;
   if (durable?.cleanup === undefined) return;
   const { hold: _, limitedMs: __, ...cleanup } = durable.cleanup;
+  if (finishes !== undefined) {
+    const steps = [...new Set(finishes).union(new Set(cleanup.finishes))];
+    durable.cleanup = { ...cleanup, countsFrom: state.at, finishes: steps };
+    return;
+  }
   const isRestart = fresh === true || (from !== undefined && cleanup.expiry !== undefined);
   if (!isRestart && hasFailedCleanup(task)) {
     durable.cleanup = { ...cleanup, countsFrom: state.at };
@@ -86,6 +106,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   const what = `task ${spec.id} (${status})`;
   const { cleanup, predecessor, successor } = durable;
   check(cleanup === undefined || status !== 'completed', `${what}: was cancelled or has expired`);
+  check(task.unfinished === undefined || status === 'cancelled', `${what}: is unfinished`);
   check(successor === undefined || status === 'completed', `${what}: has a successor`);
   if (predecessor !== undefined && successor === undefined)
     check(latestOf(state, predecessor) === task, `${what}: is not found by the id of its predecessor`);

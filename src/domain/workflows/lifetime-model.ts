@@ -5,6 +5,7 @@ import { recordMap } from '../base/state-parts.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
 import type { TypedWait } from './stored-waits.ts';
+import { formatFor } from '../base/format-table.ts';
 
 /** Why a task is cleaning up. */
 export interface CleanupCause extends Asked {
@@ -41,6 +42,8 @@ export interface Cleanup extends CleanupCause {
   readonly limitedMs?: number;
   /** Only of an announced one: the task has saved values since, and so may have undone its steps. */
   readonly hasSaved?: true;
+  /** The steps that retries with `finish` have let run. */
+  readonly finishes?: readonly string[];
 }
 
 /** None changes the task's status. */
@@ -54,6 +57,8 @@ export interface LifetimeEvents {
   'task.cleanupHeld': { readonly id: TaskId; readonly cause: CleanupHoldCause | null };
   /** The children and votes that an ended task left open are cancelled, and so are those of its failed descendants. */
   'task.descendantsCancelled': { readonly id: TaskId } & Asked;
+  /** A cancelled run no longer counts as unfinished. */
+  'task.dismissed': { readonly id: TaskId } & Asked;
 }
 
 /** A task and its successors. The record is kept as long as the latest task. */
@@ -72,6 +77,7 @@ export const lifetimeModel = defineModel<LifetimeEvents, LifetimeState>()({
     'task.cleanupStarted': { about: 'task', kind: 'task.cleanupStarted' },
     'task.cleanupHeld': { about: 'task', kind: 'task.cleanupHeld' },
     'task.descendantsCancelled': { about: 'task', kind: 'task.descendantsCancelled' },
+    'task.dismissed': { about: 'task', kind: 'task.dismissed', format: formatFor.unfinishedRuns },
   },
   state: {
     chains: recordMap({

@@ -267,7 +267,7 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 }
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
+  const { fresh, from, only, skip, call, askAgain, now, finish, dryRun } = RetrySchema.properties;
   const body = {
     type: ['object', 'null'],
     properties: {
@@ -279,6 +279,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       ask_again: askAgain,
       despite_hook: RetrySchema.properties.despiteHook,
       now,
+      finish,
       dry_run: dryRun,
     },
     additionalProperties: false,
@@ -316,6 +317,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         askAgain: asked.ask_again,
         despiteHook: asked.despite_hook,
         now: asked.now,
+        finish: asked.finish,
         dryRun: asked.dry_run,
       });
       const { warnings, plan } = await writes

@@ -58,6 +58,7 @@ _FEATURES = [
     "atMostOnce",
     "daemons",
     "cancellation",
+    "finishing",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25

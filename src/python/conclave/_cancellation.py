@@ -24,7 +24,9 @@ from ._history import CANCELLATION, History, Recorded
 from ._open_work import OpenWork
 from ._operations import Operation, Scheduler
 from ._outbox import Change
+from ._refused import RefusedSteps, lineage
 from ._turns import Turns
+from ._wire import Blame
 from .errors import Cancelled
 
 #: The operation that a cancellation ends if the handler has none open.
@@ -33,6 +35,8 @@ OUTSIDE_OPERATIONS = "(outside steps)"
 _LAST_TRY_MS = 60_000
 #: How long a step whose outcome is unknown keeps its tries.
 _OUTCOME_MS = 3_600_000
+#: `formatFor.unfinishedRuns` in `src/domain/base/format-table.ts`.
+_UNFINISHED_FORMAT = 11
 
 
 class Cancellation:
@@ -49,6 +53,7 @@ class Cancellation:
         #: The workflow gives `cleanup` a time.
         self.has_own_time = handler.cleanup_ms is not None
         self.compensations = Compensations()
+        self._refused = RefusedSteps()
         self._cleanup_ms = math.inf if handler.cleanup_ms is None else handler.cleanup_ms
         #: The ledger has this as the part `CANCELLATION`, or gets it before the next outcome.
         self._mark = history.parts.get(CANCELLATION)
@@ -108,6 +113,45 @@ class Cancellation:
         # Work that a deployment has added may stand before recorded steps that need cleaning up.
         return self._history.missing is None
 
+    @property
+    def is_finishing(self) -> bool:
+        """A retry with `finish` has reopened the run, which ends as cancelled again."""
+        return self._attempt.cancellation is not None and "finishes" in self._attempt.cancellation
+
+    def admit_if_finishing(self, operation: Operation) -> None:
+        """Call in the task that begins it. An earlier `Cancelled` replays."""
+        notice, task = self._attempt.cancellation, asyncio.current_task()
+        if notice is None or task is None or "finishes" not in notice:
+            return
+        recorded, branch = self._history.recorded.get(operation.name), self._branches.of(task)
+        if recorded is not None and recorded.record["journal"].get("mark") == "cancelled":
+            return
+        if operation.name in notice["finishes"] or any(each.is_finishing for each in lineage(branch)):
+            branch.is_finishing = operation.is_finishing = operation.is_cleanup = True
+            operation.is_cancellable = False
+
+    def note_outcome(self, operation: Operation, *, is_failure: bool) -> None:
+        self.compensations.note_outcome(operation, is_failure=is_failure)
+        self._refused.note_outcome(operation)
+        if is_failure:
+            self._branches.of(operation.owner).has_failure = True
+
+    def note_refused(self, operation: Operation, *, is_repeat: bool = False) -> None:
+        """Call in the task that gets the error. A child or request that had begun has had its own cancellation."""
+        task = asyncio.current_task()
+        if task is None or not (self.is_delivered and operation.has_effect) or self._branches.is_over:
+            return
+        if is_repeat or (not operation.is_cleanup and (operation.kind == "step" or operation.started_at >= self._at)):
+            follows_error = is_repeat or operation.follows_error or self._has_failed_at(operation)
+            self._refused.refused(operation, self._branches.of(task), follows_error=follows_error)
+
+    @property
+    def left_undone(self) -> Blame:
+        """What the leader is told of the steps that the run leaves undone if it ends now."""
+        is_stored = self._attempt.format >= _UNFINISHED_FORMAT and not self._is_expiry
+        unfinished = self._refused.summary() if is_stored else None
+        return {} if unfinished is None else {"unfinished": unfinished}
+
     def refuses(self, operation: Operation) -> bool:
         """Whether an operation that the current task begins raises `Cancelled` again."""
         return self._branches.has_swallowed() and operation.is_cancellable
@@ -124,6 +168,11 @@ class Cancellation:
         """Decides what a cancellation means for the operation."""
         if is_replaying and not self._is_marked and self._attempt.assignment.get("followsLoss"):
             operation.note_loss(self._attempt.now())
+        if self._attempt.cancellation is not None or operation.kind == "step":
+            branch = self._branches.of(operation.owner)
+            operation.follows_error = branch.has_failure or sys.exception() is not None
+            if self.is_delivered and operation.has_effect:
+                self._refused.cleaned_up(branch)
         if not self.has_cleanup:
             return
         if self.is_delivered:

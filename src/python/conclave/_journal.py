@@ -93,7 +93,9 @@ class Journal:
         branches = self.activity.branches
         operation.place = branches.place()
         if not self.is_ending and self._may_begin(operation):
+            self.cancellation.admit_if_finishing(operation)
             if self.cancellation.refuses(operation):
+                self.cancellation.note_refused(operation, is_repeat=True)
                 await self._raise_again(operation)
             else:
                 self._begin(operation)
@@ -102,13 +104,24 @@ class Journal:
             await asyncio.sleep(0)
             raise asyncio.CancelledError
         try:
-            return await operation.future
+            return await (self._despite_cancellation(operation) if operation.is_finishing else operation.future)
         except asyncio.CancelledError as error:
             if isinstance(error, Cancelled):
                 branches.note_raised(operation.place)
+            self.cancellation.note_refused(operation)
             if not operation.is_closed and not self.is_ending:
                 self.withdraw(operation, "withdrawn")
             raise
+
+    async def _despite_cancellation(self, operation: Operation) -> Any:
+        """The recorded cancellation of another branch also reaches one that is being finished."""
+        try:
+            return await asyncio.shield(operation.future)
+        except Cancelled:
+            if operation.future.done() or (task := asyncio.current_task()) is None:
+                raise
+        task.uncancel()
+        return await operation.future
 
     async def _raise_again(self, operation: Operation) -> None:
         """Returns only if the attempt ends."""
@@ -360,7 +373,7 @@ class Journal:
                 self.activity.branches.cancel_outermost(self.root)
                 self.turns.begin()
             return None
-        self.cancellation.compensations.note_outcome(operation, is_failure=ordered.error is not None)
+        self.cancellation.note_outcome(operation, is_failure=ordered.error is not None)
         self.work.close(operation)
         if ordered.error is None:
             operation.future.set_result(ordered.value)
@@ -417,6 +430,8 @@ class Journal:
         # No retry follows these, so the history should show all that has happened.
         if isinstance(end, Cancelled) or ("isStored" in blame and "message" not in blame):
             self.outbox.flush()
+        if "isCleanup" not in blame:
+            blame |= self.cancellation.left_undone
         is_final = self._causes.has_unstored_failure or is_answer(end, self._errors)
         return self.fail(self._causes.to_report(end), blame, is_final=is_final)
 

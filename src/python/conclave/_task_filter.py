@@ -31,6 +31,7 @@ class TaskFilter(TypedDict, total=False):
     start_version: int
     diverged: bool
     unread: bool
+    unfinished: bool
     archived: bool
     order: Literal["oldest", "newest"]
     preview: int

@@ -108,6 +108,8 @@ class CleanupNotice(TypedDict):
     hasBegun: NotRequired[bool]
     #: The operation at which the task had failed when it was cancelled.
     failedStep: NotRequired[str]
+    #: These operations run although the task is cancelled, and so does what follows them.
+    finishes: NotRequired[list[str]]
 
 
 class Durable(Page, total=False):
@@ -197,6 +199,11 @@ class Changes(TypedDict, total=False):
     isCancelSeen: Literal[True]
 
 
+class Unfinished(TypedDict):
+    steps: list[str]
+    needsAttention: NotRequired[Literal[True]]
+
+
 class Blame(TypedDict, total=False):
     step: str
     message: int
@@ -204,6 +211,7 @@ class Blame(TypedDict, total=False):
     isPayload: Literal[True]
     isExhausted: Literal[True]
     isCleanup: Literal[True]
+    unfinished: Unfinished
 
 
 class Wake(TypedDict):

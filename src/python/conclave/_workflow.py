@@ -50,7 +50,8 @@ async def _call(journal: Journal, handler: Callable[[], Awaitable[Completed]]) -
     )
     if journal.is_ending and isinstance(end, Exception) and not is_cancellation:
         log.warning("task %s has raised while it was stopped", journal.attempt.id, exc_info=end)
-    if journal.cancellation.is_delivered and (is_cancellation or not isinstance(end, BaseException)):
+    is_cancelled = journal.cancellation.is_delivered or journal.cancellation.is_finishing
+    if is_cancelled and (is_cancellation or not isinstance(end, BaseException)):
         end = journal.cancellation.error()
     journal.handler_end = _loop.as_failure(end) if isinstance(end, BaseException) else end
     journal.turns.idle_time = 0

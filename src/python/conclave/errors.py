@@ -85,6 +85,8 @@ class TaskFailed(ConclaveException):
         super().__init__(message)
         self.id = id
         self.status = status
+        #: The steps that a cancelled run has left undone, or None if it is not unfinished.
+        self.unfinished: list[str] | None = None
 
 
 class ChildFailed(TaskFailed, DoNotRetry):

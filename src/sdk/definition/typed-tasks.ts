@@ -101,11 +101,12 @@ export async function checkedCopies(
 }
 
 /** Converts a received outcome to its public form, parsing the stored result. */
-export function outcomeOf({ id, agent, attempt, status, result, error, unread }: EndedView): TaskOutcome {
+export function outcomeOf(ended: EndedView): TaskOutcome {
+  const { id, agent, attempt, status, result, error, unread, unfinished } = ended;
   const outcome: TaskOutcome =
     status === 'completed'
       ? { id, agent, attempt, status, result: receivedValue(result) }
-      : { id, agent, attempt, status, ...(error === undefined ? {} : { error }) };
+      : { id, agent, attempt, status, ...(error && { error }), ...(unfinished && { unfinished }) };
   return unread === undefined ? outcome : { ...outcome, unread };
 }
 

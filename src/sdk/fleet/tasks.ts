@@ -194,6 +194,7 @@ function askForRetry(
     askAgain: flag,
     despiteHook: flag,
     now: flag,
+    finish: flag,
     onWarning: callback,
   });
   const { fresh, from, only, skip, call, askAgain, now } = options;
@@ -207,6 +208,7 @@ function askForRetry(
     call,
     askAgain,
     now,
+    finish: options.finish || undefined,
   });
 }
 

@@ -86,6 +86,8 @@ export interface UnfinishedTask extends EndedTask {
   readonly status: 'failed' | 'cancelled';
   /** The error of the last attempt, `NOT_APPROVED` or `EXPIRED`. If its vote expired, `NOT_APPROVED` has the name `VoteExpired`. */
   readonly error?: NonNullable<OutcomeView['error']>;
+  /** Only of a cancelled run that has left steps undone. A retry with `finish` runs them. */
+  readonly unfinished?: NonNullable<OutcomeView['unfinished']>;
   readonly result?: never;
 }
 
@@ -179,6 +181,8 @@ export interface RetryOptions {
   readonly askAgain?: boolean | undefined;
   /** Ends a pause between tries, of the task or of one that it waits for, with an extra try. It has no effect on a failed task. Default false. */
   readonly now?: boolean | undefined;
+  /** Runs the steps that a cancelled run lists as `unfinished`, and what follows them. It stands alone. Default false. */
+  readonly finish?: boolean | undefined;
   /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }

@@ -33,6 +33,7 @@ export const taskChoice = {
   startVersion: Type.Optional(Version),
   diverged: Type.Optional(Type.Literal(true)),
   unread: Type.Optional(Type.Literal(true)),
+  unfinished: Type.Optional(Type.Literal(true)),
 };
 /** Fields that select tasks. */
 const taskFilter = {
@@ -90,7 +91,7 @@ export const CancelSchema = Closed({
   force: Type.Optional(
     Type.Boolean({
       description:
-        'end it now, without waiting for its cleanup or for its handler to stop; an actor that has a state needs it',
+        'end it now, without waiting for its cleanup or for its handler to stop; an actor that has a state needs it; dismisses an unfinished run',
     }),
   ),
   delete: Type.Optional(
@@ -128,6 +129,9 @@ export const RetrySchema = Closed({
   askAgain,
   now: Type.Optional(
     Type.Boolean({ description: 'end its pause between tries, and those of the tasks that it waits for' }),
+  ),
+  finish: Type.Optional(
+    Type.Boolean({ description: 'run the steps that a cancelled run has left undone, and go on' }),
   ),
   dryRun: Type.Optional(Type.Boolean({ description: 'change nothing, and answer with a plan' })),
   key,

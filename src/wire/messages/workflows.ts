@@ -12,6 +12,7 @@ import {
   NAME_LENGTH_MAX,
   NOTE_LENGTH_MAX,
   STATES_MAX,
+  UNFINISHED_STEPS_MAX,
   WAKE_TYPES_MAX,
   WAIT_MS_MAX,
 } from '../../domain/base/workflow-bounds.ts';
@@ -362,6 +363,13 @@ export const BlameSchema = Closed({
   isCleanup: Type.Optional(Type.Literal(true)),
   /** The default tries of a step or child have run out. */
   isExhausted: Type.Optional(Type.Literal(true)),
+  /** The last step that a cancellation has refused each branch, unless a cleanup has followed. Only in ledger format 11 or later. */
+  unfinished: Type.Optional(
+    Closed({
+      steps: Type.Array(Label, { minItems: 1, maxItems: UNFINISHED_STEPS_MAX }),
+      needsAttention: Type.Optional(Type.Literal(true)),
+    }),
+  ),
 });
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
@@ -503,6 +511,8 @@ export const CancellationSchema = Type.Object({
   hasBegun: Type.Optional(Type.Literal(true)),
   /** The task had failed at this step or wait, which throws `Cancelled` instead of running again. */
   failedStep: Type.Optional(Label),
+  /** These steps run although the task is cancelled, and so does what follows them. Only to an agent with the feature `finishing`. */
+  finishes: Type.Optional(Type.Array(Label)),
 });
 export type Cancellation = Shown<typeof CancellationSchema>;
 

@@ -41,6 +41,7 @@ const findingFields = {
       state: Type.Optional(Text('a state')),
       step: Type.Optional(Text('a step')),
       diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
+      unfinished: Type.Optional(Text('true, if only unfinished runs are meant')),
       sort: Type.Optional(Text('the order of the list')),
       since: Type.Optional(Text('how far back it looks')),
     }),

@@ -90,6 +90,14 @@ const outcomeFields = {
   agent: Nullable(Text('an agent'), 'agent of the latest attempt; null before the first'),
   attempt: Count('number of the latest attempt, from 1; 0 before the first'),
   unread: Type.Optional(Count('messages that it had not read when it ended; absent if there were none')),
+  unfinished: Type.Optional(
+    Described('only of a cancelled run that has left steps undone, until it is finished or dismissed', {
+      steps: Type.Array(Type.String(), { description: 'the steps that a retry with `finish` runs first' }),
+      needsAttention: Type.Optional(
+        Flag('one may be a compensation or has failed tries, or the cleanup has not ended'),
+      ),
+    }),
+  ),
 };
 
 export const OutcomeViewSchema = Closed(outcomeFields);

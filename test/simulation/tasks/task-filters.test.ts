@@ -16,6 +16,7 @@ test.each(taskFilterNames)('the filter %s with an unknown value lists and cancel
         startVersion: 7,
         diverged: true,
         unread: true,
+        unfinished: true,
       } as Record<string, string | number | true>
     )[name] ?? 'unknown';
   expect((await fleet.tasks({ [name]: value })).tasks).toEqual([]);

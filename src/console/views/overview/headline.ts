@@ -62,13 +62,17 @@ function troublesOf({ status, attention, reasons, runs, work }: Overview, verb: 
     `${plural(number, 'task')} ${verb(number === 1 ? 'has' : 'have', 'had')} ${what}`;
   const { failed } = status.tasks.by_status;
   // Failed tasks are kept for long. They are named only while some of them need attention.
-  const isFailing = has('failures') || reasons.some(({ filter }) => filter?.status === 'failed');
+  const isFailing =
+    attention.some(({ kind, code }) => kind === 'failures' && code !== 'unfinished_runs') ||
+    reasons.some(({ filter }) => filter?.status === 'failed');
   const diverged = sumOf(runs, (row) => row.diverged ?? 0);
   const { open } = status.proposals.by_status;
   const hasFailedVotes = attention.some(({ kind, since }) => kind === 'vote' && since !== undefined);
   const clauses = [
     failed > 0 && isFailing && have(failed, 'failed'),
     diverged > 0 && have(diverged, 'diverged'),
+    attention.some(({ code }) => code === 'unfinished_runs') &&
+      `cancelled runs ${verb('are', 'were')} unfinished`,
     has('rejections') && `actors ${verb('have', 'had')} rejected calls`,
     work.some(({ state }) => state === 'stuck') && `some work ${verb('has', 'had')} no agent`,
     has('stuck') && `some work ${verb('seems', 'seemed')} stuck`,

@@ -93,6 +93,9 @@ export function Filters({
         {(hasUnread || filter['unread'] !== undefined) && (
           <FlagFilter name="Unread messages" of="unread" all="Any messages" only="With unread messages" />
         )}
+        {(filter['status'] === 'cancelled' || filter['unfinished'] !== undefined) && (
+          <FlagFilter name="Unfinished runs" of="unfinished" all="Finished or not" only="Only unfinished" />
+        )}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
         <LinkedFilters
           names={{

@@ -49,6 +49,8 @@ export function ownStatusLineOf(task: Task, why: Explanation | null, now: number
   // A cancelled task has no error of its own.
   const ofCleanup = status === 'cancelled' && waiting !== undefined ? attempts.at(-1) : undefined;
   if (ofCleanup?.end === 'failed' && why !== null) return why.text;
+  const undone = task.unfinished?.steps ?? [];
+  if (undone.length > 0) return `cancelled, and unfinished at ${namesAndRest(undone)}`;
   // The two are read separately, so either may be ahead.
   if (why?.status !== status) return status.replace('_', ' ');
   if (why.wait?.code !== 'wake') return statusLineOf(why, now);

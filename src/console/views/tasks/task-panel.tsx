@@ -40,6 +40,7 @@ import { SubmitterLink } from './submitter.tsx';
 import { read } from '../../api/request.ts';
 import { LiftLimit } from '../schedules/lift-limit.tsx';
 import { ownStatusLineOf } from './status-line.ts';
+import { namesAndRest } from '../../../lib/name-list.ts';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -276,6 +277,28 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       command: `conclave cancel ${task.task_id} --force`,
       act: (change) => change('DELETE', `${path}?force=true`),
     });
+  const steps = task.unfinished?.steps ?? [];
+  const finish = (): void =>
+    ask({
+      title: `Finish ${titleOf(task)}?`,
+      detail:
+        steps.length === 0
+          ? 'Its cleanup continues.'
+          : `This runs ${namesAndRest(steps)}, and the steps that follow, although the run was cancelled.`,
+      yes: 'Finish it',
+      no: 'Leave it',
+      command: `conclave retry ${task.task_id} --finish`,
+      act: (change) => change('POST', `${path}/retry`, { finish: true }),
+    });
+  const dismiss = (): void =>
+    ask({
+      title: `Dismiss ${titleOf(task)}?`,
+      detail: 'It no longer counts as unfinished, and cannot be finished afterwards.',
+      yes: 'Dismiss it',
+      no: 'Leave it',
+      command: `conclave cancel ${task.task_id} --force`,
+      act: (change) => change('DELETE', `${path}?force=true`),
+    });
   const remove = (): void =>
     ask({
       title: `Delete ${task.task_type} ${task.name ?? task.target ?? ''}?`,
@@ -333,6 +356,16 @@ export function Actions({ task, why, workflow }: ActionsProps) {
         button('retry', askingAgain.name, () => act((change) => retryTask(change, task, askingAgain)), true)}
       {(advice?.allows ?? 'any') === 'any' &&
         button('retry', isPaused ? 'Retry now' : 'Retry', retry, isPlainRetryLeading(task, workflow))}
+      {task.unfinished !== undefined && (
+        <>
+          <ActButton why={whyNot.value} isBusy={isBusy} onPress={finish}>
+            Finish
+          </ActButton>
+          <ActButton why={whyNot.value} isBusy={isBusy} onPress={dismiss}>
+            Dismiss
+          </ActButton>
+        </>
+      )}
       {task.ended_at !== null && task.successor === undefined && (
         <ActButton why={whyNot.value} isBusy={isBusy} onPress={remove}>
           Delete

@@ -40,6 +40,7 @@ import {
 } from './waits.ts';
 import type { Facts } from './facts.ts';
 import { noteOf } from '../../workflows/stored-waits.ts';
+import { finishingText } from '../../tasks/unfinished.ts';
 
 export function explanationText(facts: Facts): string {
   return [situationText(facts), ...notesOn(facts)].join('; ');
@@ -208,7 +209,10 @@ function statusText(facts: Facts): string {
 /** A cancelled task has no error of its own, so that of its cleanup is on its last attempt. */
 function cancelledText(task: Task): string {
   const error = task.durable?.cleanup === undefined ? null : (currentAttempt(task)?.error ?? null);
-  return error === null ? `was cancelled${triesText(task)}` : `${UNFINISHED_CLEANUP}: ${errorText(error)}`;
+  const text =
+    error === null ? `was cancelled${triesText(task)}` : `${UNFINISHED_CLEANUP}: ${errorText(error)}`;
+  if (task.unfinished === undefined) return text;
+  return `${text}; it is unfinished, and a retry with \`finish\` ${finishingText(task.unfinished)}`;
 }
 
 function approvalText({ proposal, now }: Facts): string {

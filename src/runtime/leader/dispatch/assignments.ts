@@ -200,7 +200,11 @@ function cachedAfter({ saved }: WorkflowState, { attempt, attemptToken, end }: A
 export function cancellationOf(task: Task): Cancellation | undefined {
   const { cleanup, predecessor } = task.durable ?? {};
   if (cleanup === undefined) return undefined;
-  const cancellation = { at: cleanup.at, isExpiry: cleanup.expiry !== undefined };
+  const cancellation = {
+    at: cleanup.at,
+    isExpiry: cleanup.expiry !== undefined,
+    ...given({ finishes: cleanup.finishes }),
+  };
   if (cleanup.isAnnounced !== true) return cancellation;
   const lastEnded = Math.min(cleanup.attempt, task.attempt - 1);
   const hasBegun = lastEnded > preliminaryAttemptsOf(task) || predecessor !== undefined || undefined;

@@ -21,7 +21,7 @@ export const unfinishedKinds = {
   cleanup: {
     outcome: 'did not finish',
     warning: 'a cleanup did not finish',
-    remedy: 'finish the work by hand',
+    remedy: 'retry a cancelled run with `--finish`, or finish the work by hand',
   },
   call: {
     outcome: 'ended without reaching recorded effects',

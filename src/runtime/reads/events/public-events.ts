@@ -220,7 +220,14 @@ function endOf(event: OutcomeEvent, { task, at, format }: Ending): Outcome {
     }
     case 'task.cancelled': {
       const agent = task?.attempts.at(-1)?.agent ?? null;
-      return { id, status: 'cancelled', agent, attempt: task?.attempt ?? 0 };
+      const { unfinished } = event;
+      return {
+        id,
+        status: 'cancelled',
+        agent,
+        attempt: task?.attempt ?? 0,
+        ...(unfinished && { unfinished }),
+      };
     }
   }
 }

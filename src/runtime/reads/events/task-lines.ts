@@ -167,6 +167,8 @@ export function taskLine(
       );
     case 'task.descendantsCancelled':
       return plain(`the descendants of ${what} are being cancelled`, askedDetail(event));
+    case 'task.dismissed':
+      return plain(`${what} was dismissed`, askedDetail(event));
     case 'task.cancelled':
       if (event.error === undefined) return plain(`${what} was cancelled`, askedDetail(event));
       return {
@@ -183,7 +185,8 @@ function messageWords({ messageType }: { readonly messageType: string | null }):
   return messageType === null ? 'a message' : `message ${clipped(messageType)}`;
 }
 
-function retryWords({ from, only, isWithParent, proposal }: EventOf<'task.retried'>): string {
+function retryWords({ from, only, finishes, isWithParent, proposal }: EventOf<'task.retried'>): string {
+  if (finishes !== undefined) return 'manually, to finish it';
   if (proposal !== undefined)
     return `${isWithParent === true ? 'with its parent' : 'manually'}, and awaits a new vote`;
   if (isWithParent === true) return 'with its parent';

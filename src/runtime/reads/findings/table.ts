@@ -17,6 +17,7 @@ import { unawaitedRejections } from './failures.ts';
 import type { Concern, Occurrence, HealthFacts, WorkSight } from './finding.ts';
 import { queueFindings } from './standing-queues.ts';
 import { stuckRuns } from './stuck-runs.ts';
+import { unfinishedRuns } from './unfinished-runs.ts';
 import { expiringVotes, voteProblems } from './vote-problems.ts';
 
 interface HealthRow {
@@ -197,6 +198,13 @@ export const findingTable = {
     filter: { diverged: 'true' },
     coveredBy: ['diverged_tasks'],
     look: divergedRuns,
+  },
+  unfinished_runs: {
+    ...attention('failures', 'tasks'),
+    noun: 'unfinished type',
+    filter: { unfinished: 'true' },
+    coveredBy: ['unfinished_cleanups'],
+    look: unfinishedRuns,
   },
   rejected_calls: { ...attention('rejections', 'failures'), noun: 'rejection', look: unawaitedRejections },
   failing_steps: { ...stuck, noun: 'failing step', look: failingSteps },

@@ -392,6 +392,7 @@ export class Catalog {
     if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
     if (filter.diverged === true) sets.push(this.#diverged());
     if (filter.unread === true) sets.push(this.details.withUnread);
+    if (filter.unfinished === true) sets.push(this.details.unfinished.all);
     if (filter.step !== undefined) sets.push(this.#atStep(filter.step, filter));
     for (const name of versionFilters)
       if (filter[name] !== undefined) sets.push(this.details.by[name].get(filter[name]));

@@ -16,6 +16,7 @@ import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { FailingStepIndex } from './failing-step-index.ts';
+import { UnfinishedIndex } from './unfinished-index.ts';
 
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
 export const EXAMINED_AT_ONCE = 500;
@@ -30,6 +31,7 @@ const facets = [...versionFilters, 'ranVersion'] as const;
 export class RunDetails {
   readonly steps = new StepIndex();
   readonly failing = new FailingStepIndex();
+  readonly unfinished = new UnfinishedIndex();
   readonly by = {
     onVersion: new Facet<number>(),
     startVersion: new Facet<number>(),
@@ -65,6 +67,7 @@ export class RunDetails {
   touch(ordinal: number, task: Task | undefined): void {
     this.steps.touch(ordinal, task);
     this.failing.touch(ordinal, task);
+    this.unfinished.touch(ordinal, task);
     if (task !== undefined && isBlockedByCall(task)) this.blockedActors.set(ordinal, task.spec.type);
     else this.blockedActors.delete(ordinal);
     if (task !== undefined && waitsWithUnread(task)) this.withUnread.set(ordinal);

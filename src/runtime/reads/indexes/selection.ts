@@ -356,11 +356,17 @@ function changedAt({ durable, changed }: Task): number {
 
 /** A retry takes diverged tasks only if it asks for them. With `now`, it takes no failed ones. */
 function statusesOf(
-  { diverged, now, force }: Pick<TaskChoice, 'diverged'> & Pick<Selection, 'now' | 'force'>,
+  {
+    diverged,
+    unfinished,
+    now,
+    force,
+  }: Pick<TaskChoice, 'diverged' | 'unfinished'> & Pick<Selection, 'now' | 'force'>,
   change: BulkChange,
 ): readonly TaskStatus[] {
   if (now === true) return ['suspended', 'scheduled'];
-  if (change === 'cancel' && force === true) return [...changeable.cancel, 'cancelling'];
+  if (change === 'cancel' && force === true)
+    return unfinished === true ? ['cancelled'] : [...changeable.cancel, 'cancelling'];
   return change === 'retry' && diverged === true ? ['suspended'] : changeable[change];
 }
 
@@ -396,7 +402,10 @@ function* candidates(
   )) {
     if (
       task !== undefined &&
-      statusesOf({ diverged: isDiverged(task) || undefined, now, force }, change).includes(task.status)
+      statusesOf(
+        { diverged: isDiverged(task) || undefined, unfinished: task.unfinished && true, now, force },
+        change,
+      ).includes(task.status)
     )
       yield task;
   }

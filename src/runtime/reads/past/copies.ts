@@ -67,6 +67,7 @@ function revivedBy({ tasks }: FleetState, event: LedgerEvent): readonly TaskId[]
   if (type === 'values.lost') return tasks.uncompressed().map(({ spec }) => spec.id);
   if (
     type === 'task.retried' ||
+    type === 'task.dismissed' ||
     type === 'task.lowered' ||
     type === 'task.callDropped' ||
     type === 'task.messaged' ||

@@ -6,9 +6,20 @@
 import { CLEANUP_MS, LAST_TRY_WITHIN_MS } from '../../../domain/base/workflow-bounds.ts';
 import { mayHaveActed } from '../../../domain/base/failure-class.ts';
 import { PATIENCE_MS } from '../../../domain/base/patience.ts';
-import { isRecord } from '../../../domain/base/fields.ts';
-import { hasEffect, isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
-import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { given, isRecord } from '../../../domain/base/fields.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import {
+  hasEffect,
+  isWait,
+  recordKinds,
+  waitOf,
+  worstClassIn,
+} from '../../../domain/workflows/step-kinds.ts';
+import type {
+  AttemptBlame,
+  SavedValue,
+  WorkflowAttempt,
+} from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { Cancelled, isCancellation } from '../../../values/errors/cancelled.ts';
@@ -17,6 +28,7 @@ import { warningOfHiddenEffects } from '../warnings/hidden-effects.ts';
 import { Loops, mayCompensate } from './loops.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { PendingWait, Operation } from './operation.ts';
+import { RefusedSteps } from './refused-steps.ts';
 
 /** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */
 export const notBegun: PendingWait = { listed: { kind: 'cancelled' } };
@@ -48,6 +60,8 @@ export class GracefulCancellation {
   #awaited: unknown[] = [];
   /** For the work that was open at the first throw, how often it had been awaited by then. */
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
+  #refused: RefusedSteps | undefined;
+  #hasActed = false;
   #repeats = 0;
   #hasBegunCleanup = false;
   /** True while only code runs that has awaited the delivered operation itself, and not a combinator such as `allSettled`. */
@@ -157,6 +171,16 @@ export class GracefulCancellation {
   ): Fate {
     const isCancelled = this.#attempt.cancellation !== null;
     this.#lacksPlaces ||= !isCancelled;
+    operation.isPastFailure =
+      previous !== undefined && (previous.isPastFailure || (previous.hasFailed && !previous.wasInterrupted));
+    if (isCancelled && this.#finishes(operation, saved, previous)) {
+      operation.isFinishing = true;
+      (this.#informed ??= new WeakMap<Operation, Operation>()).set(
+        operation,
+        this.#branchOf(previous) ?? operation,
+      );
+      return this.#cleaningUp(operation, this.#branchOf(previous) ?? operation);
+    }
     if (this.isCleanup(cause)) return this.#begunAfterCancelled(operation, saved, cause, previous);
     const isAfterFailure =
       previous?.hasFailed === true && !previous.wasInterrupted && mayCompensate(operation);
@@ -203,6 +227,7 @@ export class GracefulCancellation {
     if (cause !== null) {
       this.#informed.set(cause, this.#branchOf(cause) ?? cause);
       this.#inLoops.threw(cause);
+      if (cause.wasInterrupted) this.#refuse(cause, this.#branchOf(cause));
     }
     if (cause === null || cause.awaits > 0) this.#awaited.push(error);
   }
@@ -264,6 +289,13 @@ export class GracefulCancellation {
     return isOver && !(thrown instanceof Cancelled) ? Object.assign(this.error(), { cause: thrown }) : thrown;
   }
 
+  /** What the leader is told of the steps that the run leaves undone if it ends now. */
+  get leftUndone(): Pick<AttemptBlame, 'unfinished'> {
+    const { cancellation, format } = this.#attempt;
+    if (cancellation?.isExpiry !== false || format < formatFor.unfinishedRuns) return {};
+    return given({ unfinished: this.#refused?.summary(this.#hasActed) });
+  }
+
   unhandled(error: unknown): void {
     this.#awaited = this.#awaited.filter((each) => each !== error);
   }
@@ -272,7 +304,8 @@ export class GracefulCancellation {
    * Call right after settling an operation. The language fixes the order of promise jobs: code that awaits the operation continues in the
    * second job from here, and code that awaits a combinator of it in the third at the earliest.
    */
-  settled(): void {
+  settled({ kind }: Operation): void {
+    this.#hasActed ||= hasEffect(kind);
     if (this.#informed === null) return;
     this.#isDirect = true;
     queueMicrotask(() => queueMicrotask(() => (this.#isDirect = false)));
@@ -297,13 +330,42 @@ export class GracefulCancellation {
     ) {
       const hasWorked =
         previous !== undefined && this.#informed?.has(previous) === true && !previous.wasInterrupted;
+      this.#refuse(operation, branch ?? this.#branchOf(previous));
       if (!hasWorked && (this.#repeats += 1) <= REPEATS_MAX) return 'throws';
       this.hasEndedBranch = true;
       return 'ends';
     }
     this.#informed?.set(operation, this.#handlerEnd === undefined ? (branch ?? operation) : operation);
+    return this.#cleaningUp(operation, branch ?? (cause === null ? this.#branchOf(previous) : undefined));
+  }
+
+  #cleaningUp({ kind }: Operation, branch: Operation | undefined): Fate {
     this.#hasBegunCleanup = true;
+    if (hasEffect(kind)) this.#refusedSteps.cleanedUp(branch);
     return 'runs';
+  }
+
+  /** Whether a retry with `finish` lets this operation run. An earlier `Cancelled` replays. */
+  #finishes({ name }: Operation, saved: SavedValue | undefined, previous: Operation | undefined): boolean {
+    const { finishes } = this.#attempt.cancellation ?? {};
+    if (finishes === undefined || saved?.journal?.mark === 'cancelled') return false;
+    return previous?.isFinishing === true || finishes.includes(name);
+  }
+
+  /** A child or request that had begun has had its own cancellation, and a model call leaves nothing to finish. */
+  #refuse(operation: Operation, branch = operation): void {
+    const { name, kind, behaviour, startedAt, worstClass } = operation;
+    const { cancellation, saved } = this.#attempt;
+    if (!hasEffect(kind) || behaviour.stopsAtOnce === true) return;
+    if (isWait(kind) && startedAt < (cancellation?.at ?? Infinity)) return;
+    operation.isPastFailure ||= this.hasFailedAt(operation);
+    const tries = saved.get(name);
+    const worst = worstClass ?? (tries?.kind === recordKinds.try ? worstClassIn(tries.value) : undefined);
+    this.#refusedSteps.refused(operation, branch, worst);
+  }
+
+  get #refusedSteps(): RefusedSteps {
+    return (this.#refused ??= new RefusedSteps());
   }
 
   get #inLoops(): Loops {

@@ -175,7 +175,11 @@ export class Operation implements PromiseUse {
   precedesCancellation = false;
   /** It is the first effect after a caught failure, or continues that with `cancellable: false`. It may be a refund, so a cancellation spares it. */
   isCompensation = false;
-  /** It is the next effect after such a one, and is not spared. */
+  /** Its branch has gone on from a failure. */
+  isPastFailure = false;
+  /** A retry with `finish` has named it, or an operation that has led to it. */
+  isFinishing = false;
+  /** It is the next effect after a compensation, and is not spared. */
   followsCompensation = false;
   /** A try of this step may have had its effect without an outcome. See `cut-off-steps.ts`, and `seeksOutcome`. */
   isCutOff = false;

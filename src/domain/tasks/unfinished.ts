@@ -1,0 +1,41 @@
+/** Cancelled runs that have left work undone. An operator finishes such a run with a retry, or dismisses it with a forced cancellation. */
+import { namesAndRest } from '../../lib/name-list.ts';
+import type { Blame, TaskError, Unfinished } from '../base/events.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { UNFINISHED_STEPS_MAX } from '../base/workflow-bounds.ts';
+import { recordedStepsOf } from '../workflows/current-steps.ts';
+import { lacksItsName } from '../workflows/names.ts';
+import { hasRecordedWork } from '../workflows/recorded-work.ts';
+import { isOrdinaryWork } from './cleanup-terms.ts';
+
+/** What a run leaves undone if its cleanup ends now. `problem`: the cleanup has thrown it, or has run out of time. */
+export function unfinishedAtEnd(
+  { format }: FleetState,
+  task: Task,
+  blame: Blame | undefined,
+  problem: TaskError | undefined,
+): Unfinished | undefined {
+  if (format < formatFor.unfinishedRuns || !isOrdinaryWork(task)) return undefined;
+  if (problem === undefined || !hasRecordedWork(task)) return blame?.unfinished;
+  const steps = blame?.unfinished?.steps ?? recordedStepsOf(task).slice(0, UNFINISHED_STEPS_MAX);
+  return { steps, needsAttention: true };
+}
+
+/** Why a retry with `finish` is refused, or null. */
+export function obstacleToFinishing(state: FleetState, task: Task): string | null {
+  const { spec, status, unfinished } = task;
+  if (unfinished === undefined)
+    return `task ${spec.id} is ${status}; only a cancelled run that is unfinished can be finished`;
+  // Its steps could undo the work of the run that has the name now.
+  return lacksItsName(state, task)
+    ? `task ${spec.id} no longer has its name, which went to another task; finish its work by hand, and cancel it with force`
+    : null;
+}
+
+/** Completes "finishing the run …". */
+export function finishingText({ steps }: Unfinished): string {
+  return steps.length === 0
+    ? 'continues its cleanup'
+    : `runs ${namesAndRest(steps)}, and the steps that follow`;
+}
