@@ -87,7 +87,7 @@ export const findTasks = toolOf({
 
 export const listFailures = toolOf({
   name: 'list_failures',
-  description: 'Groups failed tasks, and calls that actors have rejected, by root cause.',
+  description: "Groups failed tasks, retried steps and actors' rejected calls by root cause.",
   hints,
   takes: Closed({ ...pick(TasksSchema.properties, 'type', 'name', 'since'), limit }),
   says: {
@@ -101,7 +101,9 @@ export const listFailures = toolOf({
     const found = await pageWithinBudget(most, shapes.failures, (size) =>
       ask('failures', { ...filter, limit: size }),
     );
-    return found.groups.length === 0 ? withWarnings(ask, filter, found) : found;
+    return found.groups.length === 0 && found.retrying === undefined
+      ? withWarnings(ask, filter, found)
+      : found;
   },
 });
 

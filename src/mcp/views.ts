@@ -147,6 +147,9 @@ const GroupSchema = Type.Object(
 const FailuresSchema = Type.Object(
   {
     groups: Type.Array(GroupSchema),
+    retrying: Type.Optional(
+      Type.Array(GroupSchema, { description: 'open tasks whose work is being retried' }),
+    ),
     ...pick(FailuresViewSchema.properties, 'total', 'rejected', 'unlisted', 'isComplete'),
     warnings,
   },

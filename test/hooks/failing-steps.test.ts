@@ -67,7 +67,7 @@ test.each(Object.keys(ways))('a step that keeps failing %s is timed from its fir
       text: 'step `ship` keeps failing in 2 tasks of `order`',
       detail: `503 at try ${carrier.tries}`,
       since,
-      filter: { type: 'order', step: 'ship' },
+      filter: { type: 'order', step: 'ship', cause: expect.any(String) },
     },
   ]);
   expect((await overview()).runs.every(({ oldestAt }) => oldestAt <= since)).toBe(true);

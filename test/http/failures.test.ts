@@ -106,3 +106,20 @@ test('the command suggests --ask-again for votes that expired, and takes it with
     '1 with a new vote',
   );
 });
+
+test('a step that is being retried is listed with its cause, and the command suggests a retry', async () => {
+  const cause = Object.assign(new Error('connect ECONNREFUSED 10.0.0.5:443'), { code: 'ECONNREFUSED' });
+  const charge = () => Promise.reject(new Error('fetch failed', { cause }));
+  const site = await start({
+    agents: [{ id: 'a', tasks: { order: (_, { step }) => step('charge', charge) } }],
+  });
+  await site.agents[0]?.fleet.submit({ type: 'order' });
+  const { call } = await site.another();
+  await vi.waitFor(async () => {
+    const retrying = [{ task_type: 'order', count: 1, root_cause: { code: 'ECONNREFUSED' } }];
+    expect((await call(`${root}/failures`)).body).toMatchObject({ total: 0, retrying });
+  }, PATIENCE_MS);
+  const { stdout } = await conclave(['failures', '--servers', site.servers, '--fleet', site.fleet]);
+  expect(stdout).toContain('10.0.0.5:443');
+  expect(stdout).toMatch(/--cause [\da-f]{16} --now/);
+});

@@ -193,6 +193,20 @@ def test_the_tries_of_a_step(app, serve, fleet, monkeypatch, errors, options, co
     assert len(calls) == count
 
 
+def test_a_try_keeps_its_causes(app, serve, fleet):
+    async def charge():
+        raise caused_by(ConnectionRefusedError("10.0.0.7"))
+
+    @app.workflow()
+    async def refused(ctx):
+        await ctx.step("charge", charge, backoff=600)
+
+    serve()
+    until_status(run := fleet.submit(refused), "suspended")
+    assert [each["id"] for each in fleet.tasks(type="refused", error="10.0.0.7")] == [run.id]
+    run.cancel(force=True)
+
+
 def test_a_submitted_task_outlasts_a_refused_connection(app, serve, fleet):
     @app.task()
     async def mailing(ctx):

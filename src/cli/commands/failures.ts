@@ -20,7 +20,7 @@ import { describeError, taskText, thrownIn } from './task.ts';
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))
     .description(
-      'group failed tasks and rejected calls by type and root cause; of a single group, also show an example and the actors',
+      'group failed tasks, retried steps and rejected calls by type and root cause; of a single group, also show an example and the actors',
     )
     .option(
       '--limit <n>',
@@ -34,8 +34,23 @@ async function failures({ fleet, print, warnOfUnknown }: Connected, options: Fai
   const choice = given(mapTaskFilters((_, name) => options[name]));
   const filter = { ...choice, ...given({ limit: options.limit }) } as FailureFilter;
   const view = await fleet.failures(filter);
-  if (view.groups.length === 0) await warnOfUnknown(filter);
-  print(view, () => failuresText(view, choice, fleet.name));
+  if (view.groups.length === 0 && view.retrying === undefined) await warnOfUnknown(filter);
+  print(view, () => {
+    const text = failuresText(view, choice, fleet.name);
+    return view.retrying === undefined
+      ? text
+      : paragraphs([text, ...retryingText(view.retrying, choice, fleet.name)]);
+  });
+}
+
+function retryingText(groups: readonly FailureGroup[], choice: object, fleet: string): Printable[] {
+  // A bulk change compares its times with the submission of an open task, and not with its latest try.
+  const flags = flagsOf(given({ ...choice, since: undefined, until: undefined, cause: groups[0]?.cause }));
+  const label = groups.length === 1 ? 'try them now' : 'try the first now';
+  return [
+    [colors.bold('being retried'), tasksText(groups)],
+    factsOf([[label, `${withFleetOption('conclave retry', fleet)} ${flags} --now`]], Infinity),
+  ];
 }
 
 function failuresText(view: FailuresView, choice: object, fleet: string): Printable {

@@ -77,7 +77,10 @@ export type FailureGroup = Renamed<
   };
 };
 type RejectedCalls = NonNullable<Json<FailuresView>['groups'][number]['rejected']>;
-export type Failures = Omit<Json<FailuresView>, 'groups'> & { readonly groups: readonly FailureGroup[] };
+export type Failures = Omit<Json<FailuresView>, 'groups' | 'retrying'> & {
+  readonly groups: readonly FailureGroup[];
+  readonly retrying?: readonly FailureGroup[];
+};
 export type TaskType = Renamed<Json<TypeView>, { type: 'task_type' }>;
 export type TaskTypes = Omit<Json<TypesView>, 'types'> & { readonly types: readonly TaskType[] };
 export type TypeSummary = Renamed<Omit<Json<TypeSummaryView>, 'blocked'>, { type: 'task_type' }> & {

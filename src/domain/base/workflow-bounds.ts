@@ -78,6 +78,8 @@ export const KEYED_MESSAGES_KEPT = 10_000;
 /** How many errors of a step's earlier tries are kept, and the length of each. */
 export const FAILED_TRIES_KEPT = 10;
 export const TRY_ERROR_LENGTH_MAX = 200;
+/** A try keeps the innermost causes of its error. */
+export const TRY_CAUSES_MAX = 3;
 
 /** No message has this number. A client that asks a workflow for it wants only the task's id and status. */
 export const NO_MESSAGE = Number.MAX_SAFE_INTEGER;

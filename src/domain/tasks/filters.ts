@@ -13,6 +13,7 @@ import { errorContains, errorLength, nameContains, taskContains, taskLength } fr
 import { normalTag, tagsOf } from '../tags/tags.ts';
 import { listedVersionsOf } from '../versions/task-versions.ts';
 import { recordedStepsOf } from '../workflows/current-steps.ts';
+import { currentErrorsOf } from '../workflows/failing-steps.ts';
 import { selectsStep } from '../workflows/step-names.ts';
 import { normalizePerson } from '../../lib/parse/name.ts';
 
@@ -169,14 +170,15 @@ const taskFilters: Rows = {
   code: {
     value: 'text',
     placeholder: 'code',
-    help: 'that failed with this error code, in the error or one of its causes',
-    matches: ({ error }, code) => error !== null && codesOf(error).includes(code),
+    help: 'that failed or are being retried with this error code, in the error or one of its causes',
+    matches: (task, code) => currentErrorsOf(task).some((error) => codesOf(error).includes(code)),
   },
   cause: {
     value: 'id',
     placeholder: 'id',
     help: 'of this group of failures',
-    matches: ({ spec, error }, cause) => error !== null && causeIdOf(spec.type, error) === cause,
+    matches: (task, cause) =>
+      currentErrorsOf(task).some((error) => causeIdOf(task.spec.type, error) === cause),
   },
   since: {
     value: 'time',
@@ -280,7 +282,10 @@ export const versionFilters = ['onVersion', 'startVersion'] as const;
 export const detailFilters = ['step', 'unread', 'unfinished', ...versionFilters] as const;
 
 export function needsDetails(choice: TaskChoice): boolean {
-  return detailFilters.some((name) => choice[name] !== undefined);
+  // Only that index has the causes and codes of the work that is being retried.
+  return (
+    (choice.cause ?? choice.code) !== undefined || detailFilters.some((name) => choice[name] !== undefined)
+  );
 }
 
 /** The filters of `choice` that search a task's data. */

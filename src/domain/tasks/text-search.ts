@@ -1,8 +1,9 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
-import type { ErrorCause, TaskError } from '../base/events.ts';
+import type { ErrorCause } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { isLargeValue, segmentNeededBy, type Stub } from '../base/stored-value.ts';
 import { segmentBytes } from '../values/segments.ts';
+import { currentErrorsOf } from '../workflows/failing-steps.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
 
@@ -15,19 +16,20 @@ function patternOf(text: string): RegExp {
   return cached.pattern;
 }
 
-/** The task's final error or, while it has not ended, that of its latest attempt. */
-function errorOf(task: Task): TaskError | null {
-  return task.error ?? (task.endedAt === null ? (task.attempts.at(-1)?.error ?? null) : null);
+/** The task's final error or, while it has not ended, those of its failing steps and its latest attempt. Each is followed by its causes. */
+function errorsOf(task: Task): ErrorCause[] {
+  const latest = task.error === null && task.endedAt === null ? task.attempts.at(-1)?.error : null;
+  const errors = currentErrorsOf(task);
+  if (latest !== null && latest !== undefined) errors.push(latest);
+  return errors.flatMap((error) => [error, ...(error.causes ?? [])]);
 }
 
 /** Searches the message, name and code of the error and of each cause. */
 export function errorContains(task: Task, text: string): boolean {
-  const error = errorOf(task);
-  if (error === null) return false;
   const pattern = patternOf(text);
   const contains = ({ message, name = '', code = '' }: ErrorCause): boolean =>
     pattern.test(message) || pattern.test(name) || pattern.test(code);
-  return contains(error) || error.causes?.some(contains) === true;
+  return errorsOf(task).some(contains);
 }
 
 export function taskContains(task: Task, text: string): boolean {
@@ -41,9 +43,7 @@ export function nameContains({ spec }: Task, text: string): boolean {
 
 /** Characters that `errorContains` reads at most, not counting names and codes. */
 export function errorLength(task: Task): number {
-  const error = errorOf(task);
-  if (error === null) return 0;
-  return (error.causes ?? []).reduce((sum, { message }) => sum + message.length, error.message.length);
+  return errorsOf(task).reduce((sum, { message }) => sum + message.length, 0);
 }
 
 /** Characters that `taskContains` reads at most. A payload that has moved is read with the rest of its segment. */

@@ -193,7 +193,9 @@ function withEarlierErrors(
   if (journal === undefined) return null;
   const earlier = saved.get(kind === recordKinds.failure ? (journal.of ?? name) : name)?.journal?.errors;
   if (earlier === undefined) return null;
-  const isLongOutage = retry !== undefined && (journal.tries ?? 0) > FAILED_TRIES_KEPT;
+  // Causes make an error about three times as large.
+  const longFrom = journal.errors?.at(-1)?.causes === undefined ? FAILED_TRIES_KEPT : IN_OUTAGE.errorsKept;
+  const isLongOutage = retry !== undefined && (journal.tries ?? 0) > longFrom;
   const kept = isLongOutage ? IN_OUTAGE.errorsKept : FAILED_TRIES_KEPT;
   return {
     journal: { ...journal, errors: [...earlier, ...(journal.errors ?? [])].slice(-kept) },

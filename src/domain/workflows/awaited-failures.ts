@@ -1,4 +1,5 @@
 /** The failing work that keeps a task waiting, for an explanation and for the timeout of a request. */
+import { errorText } from '../base/error-text.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { awaitedTaskOf, withAwaitedTasks } from './awaited-tasks.ts';
 import { failingWorkOf } from './failing-steps.ts';
@@ -15,7 +16,7 @@ export function failingFor(state: FleetState, root: Task): Failing | undefined {
   for (const task of withAwaitedTasks(state, root)) {
     const [work] = failingWorkOf(task);
     if (work !== undefined)
-      return { id: task.spec.id, type: task.spec.type, step: work.step, error: work.error };
+      return { id: task.spec.id, type: task.spec.type, step: work.step, error: errorText(work.error) };
     if ((searched += 1) === SEARCHED_MAX) break;
   }
   return undefined;

@@ -4,11 +4,13 @@
  *
  * A cold task keeps the first result of `pausedStepsOf`, so a change to that function needs a new ledger format.
  */
+import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
+import type { TaskError } from '../base/task-error.ts';
 import { failureName, nextTryIn, recordKinds } from './step-kinds.ts';
 import { hasUnlistedWaits, listedNamesOf } from './stored-waits.ts';
 import type { DurableValue, WorkflowState } from './workflow-state.ts';
-import type { FailingStep } from './workflows-model.ts';
+import type { TryErrorDetails, FailingStep } from './workflows-model.ts';
 
 /** The one that began first is in front. Of a cold task, only that one is known. */
 export function failingStepsOf(task: Task): FailingStep[] {
@@ -22,18 +24,34 @@ export function failingStepsOf(task: Task): FailingStep[] {
 }
 
 /** Work that fails and is tried again. `step` is null for the handler of a task. */
-export interface FailingWork extends Omit<FailingStep, 'step'> {
+export interface FailingWork extends Pick<FailingStep, 'since' | 'failedAt'> {
   readonly step: string | null;
+  readonly error: TaskError;
 }
 
 /** Like `failingStepsOf`, with the handler of a patient task. */
 export function failingWorkOf(task: Task): FailingWork[] {
-  const steps = failingStepsOf(task);
+  const steps = failingStepsOf(task).map(({ step, since, failedAt, error: message, ...details }) => ({
+    step,
+    since,
+    failedAt,
+    error: { message, ...details },
+  }));
   if (task.usedTries === undefined || task.endedAt !== null) return steps;
   const { error, endedAt } =
     task.attempts.findLast(({ end }) => end === 'failed' || end === 'timedOut') ?? {};
   const { since } = task.usedTries;
-  return [...steps, { step: null, since, error: error?.message ?? '', failedAt: endedAt ?? since }];
+  return [...steps, { step: null, since, error: error ?? { message: '' }, failedAt: endedAt ?? since }];
+}
+
+/** The error with which the task has failed or, while it is open, those of its work that is being tried again. */
+export function currentErrorsOf(task: Task): TaskError[] {
+  if (task.error !== null) return [task.error];
+  return (task.durable ?? task.usedTries) === undefined ? [] : failingWorkOf(task).map(({ error }) => error);
+}
+
+function detailsOf({ name, code, causes }: TryErrorDetails): TryErrorDetails {
+  return given({ name, code, causes });
 }
 
 const byFirstTry = (a: FailingStep, b: FailingStep): number => a.since - b.since;
@@ -53,7 +71,7 @@ export function pausedStepsOf({ durable, status, generation = 0 }: Task): Failin
     if (journal?.of !== undefined && hasEnded(durable, journal.of, last.at)) continue;
     // The record stays if a deployment has removed its step.
     if (status === 'suspended' && !(isAwaited ??= awaitedTriesOf(durable))(record)) continue;
-    steps.push({ step, since, error: last.message, failedAt: last.at });
+    steps.push({ step, since, error: last.message, failedAt: last.at, ...detailsOf(last) });
   }
   return steps.sort(byFirstTry);
 }
@@ -92,5 +110,6 @@ function blamedStepOf({ attempts, failures }: Task): FailingStep | undefined {
   if (step === undefined || last === undefined || last.error === null || last.endedAt === null)
     return undefined;
   const first = failed[failed.findLastIndex(({ blame }) => blame?.step !== step) + 1];
-  return { step, since: first?.endedAt ?? last.endedAt, error: last.error.message, failedAt: last.endedAt };
+  const since = first?.endedAt ?? last.endedAt;
+  return { step, since, error: last.error.message, failedAt: last.endedAt, ...detailsOf(last.error) };
 }

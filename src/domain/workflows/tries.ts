@@ -3,6 +3,7 @@
  * outcome of its last, the task's attempts have the errors that the handler did not catch, and the log lines are in the output. So this
  * file first collects the known ends of tries, and then gives each the log lines of the same try. The SDK, HTTP and the console share it.
  */
+import { errorText } from '../base/error-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { recordKinds } from './step-kinds.ts';
 import { failureLine, valueLine, type Saved } from './workflow-outline.ts';
@@ -145,7 +146,7 @@ function stepOf({ name, kind, step }: Saved): string {
 function earlierTries({ saved }: TrySources): Iterable<Outcome> {
   const found = new Map<string, Outcome>();
   for (const record of saved)
-    for (const { at, message, number, startedAt = null } of record.errors ?? []) {
+    for (const { at, number, startedAt = null, ...error } of record.errors ?? []) {
       const step = stepOf(record);
       const owns = (log: TryLog): boolean => log.try?.startedAt === startedAt && log.try.number === number;
       const outcome = {
@@ -154,7 +155,7 @@ function earlierTries({ saved }: TrySources): Iterable<Outcome> {
         status: 'failed',
         startedAt,
         endedAt: at,
-        error: message,
+        error: errorText(error),
         owns,
       } as const;
       found.set(`${at} ${number ?? 0} ${step}`, outcome);

@@ -2,6 +2,8 @@
  * The events of tasks that wait, and the part of their state that is not in a task. What a task saved and was sent is in
  * `Task.durable` (`workflow-state.ts`).
  */
+import type { TaskError } from '../base/task-error.ts';
+import type { FailureClass } from '../base/failure-class.ts';
 import { defineModel } from '../base/feature-model.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
@@ -344,8 +346,13 @@ export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
   },
 });
 
+/** What a try keeps of its error, apart from the message. */
+export type TryErrorDetails = Pick<TaskError, 'name' | 'code' | 'causes'>;
+
 /** A try of a step that another has followed. Its log lines have the same `number` and `startedAt`. Times are ledger times. */
-export interface FailedTry {
+export interface FailedTry extends TryErrorDetails {
+  /** Default `other`. */
+  readonly class?: FailureClass;
   readonly at: number;
   readonly message: string;
   readonly number?: number;
@@ -353,7 +360,7 @@ export interface FailedTry {
 }
 
 /** A step that has failed, and is being tried again. The times are ledger times. */
-export interface FailingStep {
+export interface FailingStep extends TryErrorDetails {
   readonly step: string;
   /** When it was first tried. */
   readonly since: number;

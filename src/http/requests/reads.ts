@@ -99,6 +99,7 @@ export function readsOf(parts: {
       if (when === null) {
         if (
           wanted.look === 'type' ||
+          wanted.look === 'failures' ||
           (wanted.look === 'tasks' && needsDetails(wanted.asked as NamedQueries['tasks']['asked']))
         )
           await readReplica.untilDetailed();

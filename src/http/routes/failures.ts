@@ -12,7 +12,7 @@ export function addFailures(app: FastifyInstance, { reads }: Backend): void {
     tags: ['tasks'],
     summary: 'Group the failed tasks and the rejected calls of actors by type and root cause',
     description:
-      "To retry a group of tasks, send its `cause` and this request's filters to `/coordination/tasks/retry`.",
+      "To retry a group of tasks, send its `cause` and this request's filters to `/coordination/tasks/retry`. For a group in `retrying`, send its `cause` with `now`.",
     querystring: queries.failures,
     gives: answers('the groups', ref('Failures')),
     look: 'failures',

@@ -4,7 +4,7 @@ import type { FailuresView } from '../../wire/views/failures.ts';
 import type { TypesView } from '../../wire/views/task-types.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
-import { readFiltered } from './slow-reads.ts';
+import { readSlowly } from './slow-reads.ts';
 
 /** Selects the failed tasks and the rejected calls to group. */
 export interface FailureFilter extends TaskChoice {
@@ -23,7 +23,7 @@ export interface TypeFilter {
 
 export async function listFailures(session: FleetSession, filter: FailureFilter): Promise<FailuresView> {
   checkObject(filter, 'filter');
-  return await readFiltered(session, 'failures', filter);
+  return await readSlowly(session, 'failures', filter);
 }
 
 export async function listTypes({ caller }: FleetSession, filter: TypeFilter): Promise<TypesView> {

@@ -1,4 +1,5 @@
 /** Schemas of clients' requests about tasks that wait: sending a message, and reading what a task keeps. */
+import { failureClasses } from '../../domain/base/failure-class.ts';
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
@@ -14,6 +15,7 @@ import {
 import { Id, key, page, preview, TypeName, Ticket } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
+  causeFields,
   Closed,
   Count,
   Described,
@@ -179,11 +181,18 @@ const SavedViewSchema = Closed({
     Type.Array(
       Closed({
         at: Time('when the try failed'),
+        ...causeFields,
         message: Text('the beginning of its error'),
+        causes: Type.Optional(
+          Type.Array(Closed(causeFields), described('the innermost causes, nearest first')),
+        ),
+        class: Type.Optional(
+          words([...failureClasses], 'what the error says about its request; default other'),
+        ),
         number: Type.Optional(Count('number of the try')),
         startedAt: Type.Optional(Time('when it began')),
       }),
-      described('the latest ten tries that failed and were followed by another, oldest first'),
+      described('up to ten of the latest tries that failed and were followed by another, oldest first'),
     ),
   ),
   step: Type.Optional(Text('the step that failed, or that this one ran in')),

@@ -2,11 +2,13 @@
  * Schemas of tasks that wait: what an attempt changes, when a suspended task wakes, and what its next attempt is given. Every
  * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/json-text.ts`), except a vote's `data`.
  */
+import { failureClasses } from '../../domain/base/failure-class.ts';
 import { LAST_STEPS_MAX } from '../../domain/workflows/call-traces.ts';
 import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {
   FAILED_TRIES_KEPT,
   KIND_LENGTH_MAX,
+  TRY_CAUSES_MAX,
   TRY_ERROR_LENGTH_MAX,
   MOVE_DATA_LENGTH_MAX,
   NAME_LENGTH_MAX,
@@ -134,12 +136,20 @@ const journalFields = {
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };
+const tryCauseFields = {
+  message: Text(TRY_ERROR_LENGTH_MAX),
+  name: Type.Optional(Text(255)),
+  code: Type.Optional(Text(255)),
+};
 /** Tries of a step that have just failed. The leader appends them to those that it has. */
 const errors = Type.Optional(
   Type.Array(
     Closed({
       at: Elapsed,
-      message: Text(TRY_ERROR_LENGTH_MAX),
+      // `name`, `code`, `causes` and `class` are only for ledger format 11 or later.
+      ...tryCauseFields,
+      causes: Type.Optional(Type.Array(Closed(tryCauseFields), { maxItems: TRY_CAUSES_MAX })),
+      class: Type.Optional(Type.Enum([...failureClasses])),
       number: Type.Optional(Count),
       startedAt: Type.Optional(Elapsed),
     }),

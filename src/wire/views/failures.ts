@@ -92,6 +92,14 @@ export const FailuresViewSchema = Described(
         'those that add most to `total` first, then the largest; each example is the latest task of its group, with only its last attempt',
       ),
     ),
+    retrying: Type.Optional(
+      Type.Array(
+        FailureGroupSchema,
+        described(
+          'the open tasks whose step or handler has failed and is being retried, the largest group first; absent if there are none, and not part of `total`',
+        ),
+      ),
+    ),
     total: Count('matching failed tasks, and rejected calls that no caller awaited'),
     rejected: Type.Optional(
       Described('matching rejected calls; absent if there are certainly none', {

@@ -40,6 +40,7 @@ const findingFields = {
       status: Type.Optional(Text('a task status, or open')),
       state: Type.Optional(Text('a state')),
       step: Type.Optional(Text('a step')),
+      cause: Type.Optional(Text('id of a group of failures')),
       diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
       unfinished: Type.Optional(Text('true, if only unfinished runs are meant')),
       sort: Type.Optional(Text('the order of the list')),

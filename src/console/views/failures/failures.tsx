@@ -86,7 +86,7 @@ function timeText(at: number | null | undefined): string {
 }
 
 function Groups({ found, filter }: { readonly found: Found; readonly filter: Filter }) {
-  const { groups, rejected, is_complete: isComplete } = found;
+  const { groups, retrying = [], rejected, is_complete: isComplete } = found;
   const ofTasks = groups.filter((group) => group.rejected === undefined);
   const [tasks, calls] = [found.total - (rejected?.unawaited ?? 0), rejected?.count ?? 0];
   const unlisted = tasks + calls - sumOf(groups, (group) => group.count);
@@ -113,17 +113,20 @@ function Groups({ found, filter }: { readonly found: Found; readonly filter: Fil
           </RetryButton>
         )}
       </header>
-      {groups.length === 0 && <NoFailures />}
+      {groups.length + retrying.length === 0 && <NoFailures />}
       {!isComplete && (
         <p class="remark warn">
           The search stopped at its limit. Choose a type or an earlier time to search older failures.
         </p>
       )}
-      {groups.length > 0 && (
+      {groups.length + retrying.length > 0 && (
         <div class="scroller">
           <ol class="groups">
             {groups.map((group) => (
               <Group key={group.cause} group={group} filter={filter} />
+            ))}
+            {retrying.map((group) => (
+              <Group key={`${group.cause} retrying`} group={group} filter={filter} isRetrying />
             ))}
           </ol>
           {unlisted > 0 && (
@@ -159,30 +162,42 @@ function NoFailures() {
   );
 }
 
-function Group({ group, filter }: { readonly group: FailureGroup; readonly filter: Filter }) {
+interface GroupProps {
+  readonly group: FailureGroup;
+  readonly filter: Filter;
+  /** Its tasks are open. It leads to their list, which can end their pauses. */
+  readonly isRetrying?: boolean;
+}
+
+function Group({ group, filter, isRetrying = false }: GroupProps) {
   const { cause, rejected, root_cause: root, first_at: firstAt, last_at: lastAt } = group;
   const now = shownAt.value;
   const [first, last] = [clock(firstAt, now), clock(lastAt, now)];
-  const isOpen = route.value.id === cause;
+  const isOpen = !isRetrying && route.value.id === cause;
   const places = placesText(group);
   return (
     <li class={isOpen ? 'open' : undefined}>
       <a
-        href={hrefOf({ view: 'failures', id: cause, filter: route.value.filter })}
+        href={hrefOf(
+          isRetrying
+            ? { view: 'tasks', filter: { status: 'open', cause } }
+            : { view: 'failures', id: cause, filter: route.value.filter },
+        )}
         aria-current={isOpen ? 'true' : undefined}
       >
-        <b class={rejected?.unawaited === 0 ? 'num' : 'num bad'}>{count(group.count)}</b>
+        <b class={isRetrying || rejected?.unawaited === 0 ? 'num' : 'num bad'}>{count(group.count)}</b>
         <span class="what">
           <b>{titleOf(group)}</b> {root.message}
         </span>
         <small>
           {nameOf(root) !== '' && <code>{nameOf(root)}</code>}
+          {isRetrying && <span>being retried</span>}
           {places !== null && <span>{places}</span>}
           {rejected !== undefined && <span>{rejectedText(group.count, rejected.unawaited)}</span>}
           <span>{group.count === 1 ? `at ${last}` : `first ${first}, last ${last}`}</span>
         </small>
       </a>
-      <RetryGroup group={group} filter={filter} />
+      {!isRetrying && <RetryGroup group={group} filter={filter} />}
     </li>
   );
 }

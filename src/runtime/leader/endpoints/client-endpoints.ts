@@ -284,7 +284,8 @@ function whenIndexed(
   handle: () => void,
 ): void {
   const next = (): void => {
-    if (operation === 'type' || needsDetails(choice)) listIndex.whenDetailed(message, handle);
+    if (operation === 'type' || operation === 'failures' || needsDetails(choice))
+      listIndex.whenDetailed(message, handle);
     else listIndex.whenBuilt(message, handle);
   };
   if (operation === 'failures' || (choice.cause ?? choice.code) !== undefined)

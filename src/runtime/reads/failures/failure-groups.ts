@@ -1,4 +1,4 @@
-/** Answers the `failures` operation: failed tasks and rejected calls, grouped by type and root cause. */
+/** Answers the `failures` operation: failed tasks, rejected calls and work that is being retried, grouped by type and root cause. */
 import {
   listMatcherOf,
   searchCostOf,
@@ -6,7 +6,7 @@ import {
   withTimes,
   type ResolvedChoice,
 } from '../../../domain/tasks/filters.ts';
-import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
+import { codesOf, rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { begunVersion } from '../../../domain/versions/task-versions.ts';
 import {
@@ -24,6 +24,7 @@ import { taskPreview } from '../views/views.ts';
 import type { Failure, FailureIndex } from './failure-index.ts';
 import { rejectedCalls, type RejectedCalls } from './rejected-calls.ts';
 import type { Catalog } from '../indexes/catalog.ts';
+import type { FailingRun } from '../indexes/failing-step-index.ts';
 import type { TaskError } from '../../../domain/base/events.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
@@ -72,11 +73,17 @@ export function failuresView(catalog: Catalog, query: FailuresQuery, now: number
       'group' in each ? callsView(catalog.state, each, actorsListed, cut) : groupView(each, sampleOf(each)),
     ),
   );
+  const retried = retriedTallies(catalog, choice).sort(byWeight).slice(0, limit);
+  // They get the space that the other groups leave in the reply.
+  const retrying = cut([...groups, ...retried.map((each) => groupView(each, sampleOf(each)))]).slice(
+    groups.length,
+  );
   const [count, unawaited] = [sumOf(calls, (each) => each.count), sumOf(calls, (each) => each.unawaited)];
   const listedCalls = sumOf(groups, (each) => (each.rejected === undefined ? 0 : each.count));
   const total = tasks.total + unawaited;
   return {
     groups,
+    ...(retrying.length > 0 && { retrying }),
     total,
     ...((count > 0 || !isComplete) && {
       rejected: { count, unawaited, unlisted: count - listedCalls, isComplete },
@@ -114,6 +121,45 @@ function tally(index: FailureIndex, choice: ResolvedChoice): Tallies {
   const causes = cause === undefined ? [...scope.causes(choice, CAUSES_COUNTED_MAX)] : [cause];
   const tallies = causes.flatMap((each) => scope.groups.get(each)?.summary(choice) ?? []);
   return { tallies, total: all.count, isComplete: true };
+}
+
+/** A task counts once for each cause, at the time of its latest try. */
+function retriedTallies(catalog: Catalog, choice: ResolvedChoice): Tally[] {
+  const { failing } = catalog.details;
+  const { type, cause, code, since = -Infinity, until = Infinity } = choice;
+  const isSelected = (run: FailingRun): boolean =>
+    (cause ?? run.cause) === run.cause &&
+    run.failedAt >= since &&
+    run.failedAt <= until &&
+    (code === undefined || codesOf(run.error).includes(code));
+  const runs = new Map<string, FailingRun>();
+  for (const each of type === undefined ? failing.types : [type])
+    for (const run of failing.of(each)) if (isSelected(run)) runs.set(`${run.ordinal} ${run.cause}`, run);
+  const latest = [...runs.values()].sort((a, b) => b.failedAt - a.failedAt);
+  const isScanned = scanned.some((name) => choice[name] !== undefined);
+  const failures = (isScanned ? latest.slice(0, EXAMINED_MAX) : latest).map(
+    (run) => new RetriedFailure(catalog, run),
+  );
+  return scan(failures, failures.length, choice).tallies;
+}
+
+/** Its task may be compressed, so that is read only for a filter or a sample. */
+class RetriedFailure implements Failure {
+  readonly ordinal: number;
+  readonly at: number;
+  readonly error: TaskError;
+  readonly cause: string;
+  readonly step: string | null;
+  readonly #catalog: Catalog;
+
+  constructor(catalog: Catalog, { ordinal, failedAt, error, cause, step }: FailingRun) {
+    [this.ordinal, this.at, this.error, this.cause, this.step] = [ordinal, failedAt, error, cause, step];
+    this.#catalog = catalog;
+  }
+
+  get task(): Task {
+    return this.#catalog.taskAt(this.ordinal);
+  }
 }
 
 /** `latest`: the newest of `available` failures. */

@@ -386,8 +386,7 @@ export class Catalog {
     const { status } = filter;
     const sets: (Bitmap | undefined)[] = [];
     if (status !== undefined) sets.push(status === 'open' ? this.#open : this.#byStatus.get(status));
-    for (const name of indexed)
-      if (filter[name] !== undefined) sets.push(this.#facet(name).get(filter[name]));
+    for (const name of indexed) if (filter[name] !== undefined) sets.push(this.#having(name, filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
     if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
     if (filter.diverged === true) sets.push(this.#diverged());
@@ -418,10 +417,15 @@ export class Catalog {
     return found;
   }
 
-  #facet(name: (typeof indexed)[number]): Facet {
-    if (name === 'cause') return this.failures.byCause;
-    if (name === 'code') return this.failures.byCode;
-    return { type: this.#byType, agent: this.#byAgent, capability: this.#byCapability }[name];
+  #having(name: (typeof indexed)[number], value: string): Bitmap | undefined {
+    if (name !== 'cause' && name !== 'code')
+      return { type: this.#byType, agent: this.#byAgent, capability: this.#byCapability }[name].get(value);
+    const failed = (name === 'cause' ? this.failures.byCause : this.failures.byCode).get(value);
+    const found = new Bitmap();
+    for (const ordinal of this.details.failing.having(name, value)) found.set(ordinal);
+    if (found.count === 0) return failed;
+    if (failed !== undefined) for (const ordinal of positionsIn([failed])) found.set(ordinal);
+    return found;
   }
 }
 

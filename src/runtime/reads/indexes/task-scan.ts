@@ -2,6 +2,7 @@
 import type { Task } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
+import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import {
   listMatcherOf,
@@ -49,7 +50,8 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
   if (!(stored instanceof CompressedTask)) return true;
   const { name = stored.name, state, since = -Infinity, until = Infinity } = filter;
   const at = stored.endedAt ?? stored.submittedAt;
-  if (name !== stored.name || at < since || at > until || filter.error !== undefined) return false;
+  if (name !== stored.name || at < since || at > until) return false;
+  if (filter.error !== undefined && !factsOfCompressed(stored).isRetrying) return false;
   if (stored.enteredAt > (filter.enteredBefore ?? Infinity)) return false;
   if ((filter.parent ?? filter.schedule) !== undefined && !stored.shape.hasOrigin) return false;
   return state === undefined || isInState(stored.shape.states, state);
@@ -58,10 +60,10 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
 /** Whether this is a compressed task for which `mayMatch` has tested every filter. */
 export function isSureMatch(
   stored: StoredTask,
-  { group, text, search, parent, schedule, submitter, triedOn }: ResolvedChoice,
+  { group, text, search, error, parent, schedule, submitter, triedOn }: ResolvedChoice,
 ): boolean {
   return (
     stored instanceof CompressedTask &&
-    (group ?? text ?? search ?? parent ?? schedule ?? submitter ?? triedOn) === undefined
+    (group ?? text ?? search ?? error ?? parent ?? schedule ?? submitter ?? triedOn) === undefined
   );
 }

@@ -1,4 +1,5 @@
 /** The policy of a step's tries: whether another follows a failed one, and when. */
+import { errorText } from '../../../domain/base/error-text.ts';
 import type { FailureClass } from '../../../domain/base/failure-class.ts';
 import {
   FIRST_PAUSE_MS,
@@ -115,10 +116,9 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
     now + backoffMs({ failures: used.invalid ?? tries, baseMs, maxMs, randomness: attempt.randomness() });
   const retriesLeft = isPatient ? retriesAfterNext(used, until) : Math.min(count - tries, RETRIES_LEFT_MAX);
   if (!isOfLibrary) {
-    const { message } = taskErrorOf(error);
     attempt.logFailedTry({
       step: operation.name,
-      error: message,
+      error: errorText(taskErrorOf(error)),
       isFirst: tries === 1,
       isPatient,
       nextTryAt: until,
