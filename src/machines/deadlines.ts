@@ -36,6 +36,9 @@ export function withDeadlines(
 ): StoredTimer[] {
   const { time } = tree.site;
   const started = effects.flatMap((each) => ('child' in each ? (tree.nodes.get(each.child.key) ?? []) : []));
+  const followers = effects.flatMap((each) =>
+    each.kind === 'task' && each.isFollower === true ? (tree.nodes.get(each.child.key) ?? []) : [],
+  );
   const hasSent = effects.some(({ kind }) => kind === 'send');
   return timers.map((each) => {
     if (each.setting === undefined) return each;
@@ -43,13 +46,15 @@ export function withDeadlines(
     if (time === null) return timer;
     const tables = tablesOfLogic(tree.nodes.get(ownerOf(timer))?.logic);
     const after = tables?.delays.get(timer.id);
-    return withDeadline(timer, time, {
+    const set = withDeadline(timer, time, {
       ...setting,
       hasSent,
       isConstant: after?.isConstant ?? tables?.constantDelays.has(setting.delay) === true,
       startsActor: started.some((node) => isStartedBy(node, ownerOf(timer), after?.node)),
       late: latenessAt(tree.site),
     });
+    const follower = after && followers.find((node) => isStartedBy(node, ownerOf(timer), after.node));
+    return follower === undefined ? set : { ...set, beginsWith: { key: follower.key, at: set.at } };
   });
 }
 

@@ -60,6 +60,8 @@ export interface StoredTimer {
   /** Another timer took over the id. As in XState, this one still fires, and `cancel` does not reach it. */
   readonly isReplaced?: true;
   readonly late?: Lateness;
+  /** Of an `after` whose state's promise may have to wait: its key, and when the timer would fire without that wait. */
+  readonly beginsWith?: { readonly key: string; readonly at: number };
 }
 
 /** An invoked or spawned actor that runs, or to which the instance still refers. */

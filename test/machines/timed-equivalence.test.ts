@@ -49,9 +49,10 @@ function generate(seed: number, { sleep, calls }: World) {
       const state: any = { on: { [random.below(2) === 0 ? 'a' : 'b']: to(random.below(STATES)) } };
       if (i === STATES - 1) return [id, state];
       const [kind, ms, outcome] = [random.below(3), duration(), random.below(4)];
-      const promise = fromPromise(async () => {
+      // Unlike in XState, a promise that ignored its signal would delay the next one.
+      const promise = fromPromise(async ({ signal }) => {
         calls.push(`promise ${id}`);
-        await sleep(ms);
+        await Promise.race([sleep(ms), new Promise((resolve) => signal.addEventListener('abort', resolve))]);
         if (outcome < 2) throw outcome === 0 ? new Declined(503) : new Expired(402);
         return new Date(ms);
       });

@@ -31,7 +31,7 @@ const SLOTLESS_PROMISES_MAX = 100;
 
 /** An actor is late if it begins this long after the event that started it. Less is the ordinary cost of running it as a task. */
 export const LATE_ACTOR_MS = 50;
-/** The longest time that an event waits for a late actor, and that an actor waits for its turn to start. */
+/** The longest time that an event waits for a late actor, that an actor waits for its turn to start, and that a stopped promise has to settle. */
 export const ACTOR_WAIT_MS = 10_000;
 /** Instead of `ACTOR_WAIT_MS`, for an event that the instance would ignore before the actor has ended. */
 export const LONG_ACTOR_WAIT_MS = 600_000;

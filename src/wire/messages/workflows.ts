@@ -555,6 +555,10 @@ export const InstanceInputSchema = Type.Object({
   /** The machine must refuse the snapshot unless its definition accepts snapshots. */
   checksSnapshot: Type.Optional(Type.Boolean()),
   delayedActors: Type.Optional(Type.Array(DelayedActorSchema)),
+  /** Its promises that begin after stopped ones: how long each has waited, and whether it still does. */
+  followers: Type.Optional(
+    Type.Array(Type.Object({ key: Label, waitedMs: Type.Number(), isWaiting: Type.Boolean() })),
+  ),
   /** The instance's task options of these names, if it has either. */
   placement: Type.Optional(
     Type.Object({

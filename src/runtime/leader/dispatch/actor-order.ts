@@ -1,11 +1,12 @@
 /**
  * Keeps the promises and callbacks of one instance in XState's order, also across agents. An assignment is held back until the earlier
- * actors that have an agent have started, and the earlier callbacks that were stopped have run their cleanup. An actor that waits for
+ * actors that have an agent have started, and the earlier callbacks that were stopped have run their cleanup. A promise also waits for the promises that it follows, and holds back nothing meanwhile. An actor that waits for
  * a limit, a pause or a capable agent holds back nothing, and none is held back for longer than `ACTOR_WAIT_MS`.
  */
 import { ACTOR_WAIT_MS, runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../domain/base/state.ts';
+import { followsOpenPromise } from '../../../domain/workflows/following-promises.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 import type { Outbox } from './work-items.ts';
@@ -44,7 +45,9 @@ export class ActorOrder {
       currentAttempt(task)?.agent === agent && largeIn(task.spec.payload) === undefined && !owesCleanup(task);
     const isAwaited = (task: Task): boolean =>
       owesCleanup(task) ||
-      (task.status === 'assigned' && (box.assign.has(task.spec.id) || !startsOnArrival(task)));
+      (task.status === 'assigned' &&
+        !followsOpenPromise(this.#state, task) &&
+        (box.assign.has(task.spec.id) || !startsOnArrival(task)));
     const queues = new Map<TaskId, Task[]>();
     return (id) => {
       const task = this.#state.tasks.get(id);
@@ -56,7 +59,8 @@ export class ActorOrder {
       const [first = task] = queue;
       if (first === task && startsOnArrival(task)) queue.shift();
       const waitedMs = now - (currentAttempt(task)?.assignedAt ?? 0);
-      if (first.ordinal >= task.ordinal || waitedMs >= ACTOR_WAIT_MS) return true;
+      const hasTurn = first.ordinal >= task.ordinal && !followsOpenPromise(this.#state, task);
+      if (hasTurn || waitedMs >= ACTOR_WAIT_MS) return true;
       this.waiting.add(agent);
       return false;
     };

@@ -17,6 +17,7 @@ import {
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { MACHINE } from '../../../wire/messages/instances.ts';
 import type { DelayedActor, InstanceInput } from '../../../wire/messages/workflows.ts';
+import { waitOfFollower } from '../../../domain/workflows/following-promises.ts';
 import { countsAsFailure } from '../../../domain/tasks/running-alone.ts';
 
 /** Bounds the size of an assignment. */
@@ -56,8 +57,10 @@ function machineInputOf(task: Task, { state, versions }: Facts): InstanceInput |
     const delayed = durable.children.size === 0 ? [] : delayedActorsOf(state, task);
     const delayedActors = delayed.length === 0 ? undefined : delayed;
     const placement = placementOf(task);
-    if ((delayedActors ?? placement ?? inputMarks ?? fromSnapshot) === undefined) return undefined;
-    return given({ delayedActors, placement, inputMarks, fromSnapshot });
+    const followers = durable.children.size === 0 ? undefined : followersOf(state, task);
+    if ((delayedActors ?? followers ?? placement ?? inputMarks ?? fromSnapshot) === undefined)
+      return undefined;
+    return given({ delayedActors, followers, placement, inputMarks, fromSnapshot });
   }
   if (versions === 'none' || runningRoleOf(spec) !== undefined) return undefined;
   const mayBeMachine =
@@ -85,6 +88,18 @@ function dueAtOf({ proposals }: FleetState, task: Task): number | undefined {
   const { notBefore, proposal } = task.spec;
   const approvedAt = proposal === null ? null : proposals.get(proposal)?.decidedAt;
   return Math.max(waitingSince(task), notBefore ?? 0, approvedAt ?? 0);
+}
+
+function followersOf({ tasks }: FleetState, instance: Task): InstanceInput['followers'] {
+  const { assignedAt } = currentAttempt(instance) as Attempt;
+  const followers: NonNullable<InstanceInput['followers']>[number][] = [];
+  for (const { id, key, kind } of instance.durable?.children.values() ?? []) {
+    const child = kind === 'child' ? tasks.peek(id as TaskId) : undefined;
+    const wait = child === undefined ? null : waitOfFollower(child, assignedAt);
+    if (wait !== null) followers.push({ key, ...wait });
+    if (followers.length === DELAYED_ACTORS_MAX) break;
+  }
+  return followers.length === 0 ? undefined : followers;
 }
 
 function delayedActorsOf({ tasks, members }: FleetState, instance: Task): DelayedActor[] {
