@@ -5,7 +5,6 @@ import type { EventOf } from '../base/events.ts';
 import type { HookedFailure } from '../base/failure-hook.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { noteHookSteps } from './undoing-hooks.ts';
 
 /** Call after the event has changed the task. */
 export function listFailure(state: FleetState, task: Task, event: EventOf<'task.failed'>): void {
@@ -41,9 +40,7 @@ export function noteHookSubmitted(state: FleetState, hook: Task, failure: Hooked
 }
 
 /** Call when a hook's task has ended or been retried. */
-export function noteHookStatus(state: FleetState, hook: Task, { id }: HookedFailure): void {
-  const { openHooks } = state;
-  if (isEnded(hook)) noteHookSteps(state, hook, id);
+export function noteHookStatus({ openHooks }: FleetState, hook: Task, { id }: HookedFailure): void {
   const others = openHooks.get(id)?.hooks.filter((each) => each !== hook.spec.id) ?? [];
   const hooks = isEnded(hook) ? others : [...others, hook.spec.id];
   if (hooks.length === 0) openHooks.delete(id);

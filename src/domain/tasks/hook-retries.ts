@@ -6,7 +6,7 @@ import { namesAndRest } from '../../lib/name-list.ts';
 import { ancestorsOf } from '../base/ancestors.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../base/format-table.ts';
-import { mayBeUndoneByHook } from '../failure-hooks/undoing-hooks.ts';
+import { mayBeUndoneByHook } from './undoing-hooks.ts';
 import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';

@@ -4,7 +4,7 @@ import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { hasEffect, recordKinds } from '../workflows/step-kinds.ts';
-import { isOutdatedHook } from './outdated-hooks.ts';
+import { isOutdatedHook } from '../failure-hooks/outdated-hooks.ts';
 
 export function mayBeUndoneByHook({ dueHooks, openHooks }: FleetState, { spec, hasHookStep }: Task): boolean {
   return hasHookStep === true || dueHooks.has(spec.id) || openHooks.has(spec.id);
