@@ -118,6 +118,24 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed');
   }),
 
+  'a retry finishes a cancelled run': play({}, async (stage) => {
+    let isUp = false;
+    const shipments: number[] = [];
+    const { handler } = defineWorkflow('work').handle(async (_, { step }) => {
+      await step('charge', () => null);
+      const ship = ({ attempt }) => (isUp ? shipments.push(attempt) : Promise.reject(new Error('down')));
+      await step('ship', ship, { retryAfter: () => 3_600_000 });
+    });
+    stage.join({ a: { handlers: { work: handler } } });
+    await stage.led('a');
+    const id = await stage.submit({});
+    await stage.becomes(id, 'suspended');
+    await cancels(stage, id, 'cancelling');
+    isUp = true;
+    await stage.ask(stage.client.retry(id, { finish: true }));
+    await stage.until('it has shipped', () => shipments.length > 0);
+  }),
+
   'a retry asks again for an approval whose vote has expired': play({}, async (stage) => {
     await fleetOf(stage);
     const id = await stage.submit({}, { approval: { people: ['alice'], timeoutMs: 3_000 } });
