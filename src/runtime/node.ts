@@ -2,6 +2,7 @@
 import { removalOf } from '../domain/members/decide-members.ts';
 import { problem as problemWith, problemOf, type Problem } from '../domain/base/errors.ts';
 import type { Profile } from '../domain/base/events.ts';
+import type { OwnProfile } from '../domain/base/slots.ts';
 import type { AgentId, Incarnation } from '../domain/base/ids.ts';
 import { scoreOf } from '../domain/leadership/score.ts';
 import { goodbyeMs, type Settings } from '../domain/settings/settings.ts';
@@ -59,7 +60,7 @@ export class FleetNode {
   readonly #ended = { completed: 0, failed: 0 };
   /** Opened on the first join. */
   #discovery: Subscription | null = null;
-  #profile: Profile;
+  #profile: OwnProfile;
   #heartbeats = 0;
   #hasJoined = false;
   /** Timers that end the node even if it has not finished leaving. */
@@ -164,7 +165,7 @@ export class FleetNode {
   }
 
   update(changes: Partial<Profile>): void {
-    const { pools: _, ...unpooled } = this.#profile;
+    const { pools: _, hasDefaultSlots: __, ...unpooled } = this.#profile;
     // Slots that are given are for all types.
     this.#profile = { ...(changes.slots === undefined ? this.#profile : unpooled), ...changes };
     this.worker.update();

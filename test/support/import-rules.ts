@@ -124,7 +124,7 @@ const domainOrder = [
   ['keys', 'step-keys'],
   'workflows',
   ['answers', 'statecharts', 'incidents', 'restores', 'leadership', 'rooms'],
-  ['tags', 'failure-hooks', 'types'],
+  ['tags', 'failure-hooks', 'hangs', 'types'],
   'formats',
   'settings',
   'values',

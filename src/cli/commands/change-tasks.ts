@@ -135,7 +135,10 @@ export function addRetry(program: Command): void {
     },
   )
     .option('--ask-again', 'open a new vote for each task whose vote expired without a rejecting ballot')
-    .option('--now', 'end the pause between two tries; with a filter, no failed task is retried')
+    .option(
+      '--now',
+      'end the pause between two tries, or abandon a try that seems to hang; with a filter, no failed task is retried',
+    )
     .option('--despite-hook', 'retry although onFailure is open or has begun a step, which may undo the work')
     .option('--finish', 'with an id: run the steps that a cancelled run has left undone, and go on')
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')

@@ -22,6 +22,11 @@ export const POOL_SLOTS = 10;
 
 const onlyTasks: readonly SlotPool[] = ['tasks'];
 
+/** A profile as its own agent knows it. `hasDefaultSlots` travels in heartbeats, and is not stored. */
+export interface OwnProfile extends Profile {
+  readonly hasDefaultSlots?: true;
+}
+
 /** A profile or an ability. */
 interface Pooled {
   readonly pools?: Profile['pools'];

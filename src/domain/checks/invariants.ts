@@ -2,6 +2,7 @@
  * The invariants that hold between decisions: I4, I5 and the internal consistency of each record. The checks are thorough and
  * slow; the simulation and the tests run them after every entry.
  */
+import { addedSlots } from '../hangs/hangs.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
@@ -366,12 +367,17 @@ function tallyOf(names: readonly string[]): Map<string, number> {
 function checkSlots(state: FleetState, since: readonly LedgerEvent[], check: InvariantCheck): void {
   const changedLater = new Set<string>();
   for (const event of [...since].reverse()) {
+    // It takes back a slot that an earlier assignment may have used.
+    if (event.type === 'hang.ended') return;
     if (event.type === 'member.updated' || event.type === 'member.joined') changedLater.add(event.id);
     if (event.type !== 'task.assigned') continue;
     const member = state.members.get(event.agent);
     if (member === undefined || changedLater.has(member.id)) continue;
     const pool = poolOf(member.profile, state.tasks.peek(event.id)?.spec.type ?? '');
-    const [used, slots] = [usedIn(member, pool), slotsIn(member.profile, pool)];
+    const [used, slots] = [
+      usedIn(member, pool),
+      slotsIn(member.profile, pool) + addedSlots(state, member, pool),
+    ];
     check(used <= slots, `member ${member.id} was given ${used} for ${slots} slots`);
   }
 }

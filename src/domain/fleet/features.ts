@@ -41,6 +41,7 @@ import { holdFeature } from '../pauses/hold-feature.ts';
 import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { typesFeature } from '../types/types-feature.ts';
+import { hangsFeature } from '../hangs/hangs-feature.ts';
 import { settingsFeature } from '../settings/settings-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
@@ -110,6 +111,7 @@ const features = Object.values({
   failureHooks: failureHooksFeature,
   types: typesFeature,
   settings: settingsFeature,
+  hangs: hangsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

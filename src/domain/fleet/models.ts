@@ -31,6 +31,7 @@ import { recipientsModel } from '../keys/recipients-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
 import { holdModel } from '../restores/hold-model.ts';
 import { typesModel } from '../types/types-model.ts';
+import { hangsModel } from '../hangs/hangs-model.ts';
 import { settingsModel } from '../settings/settings-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
@@ -64,6 +65,7 @@ const models = {
   failureHooks: failureHooksModel,
   types: typesModel,
   settings: settingsModel,
+  hangs: hangsModel,
 };
 
 export type FeatureName = keyof typeof models;

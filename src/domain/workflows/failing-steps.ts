@@ -83,6 +83,16 @@ function awaitedTriesOf(durable: WorkflowState): (record: DurableValue) => boole
   return ({ name, value }) => listed.has(name) || (wakeAt !== undefined && wakeAt <= nextTryIn(value));
 }
 
+/** A step with `atMostOnce` that has begun, and has no outcome. */
+export function runningOnlyTryOf({ durable }: Task): string | undefined {
+  return durable?.saved.values().find(({ name, kind, value, at }) => {
+    if (kind !== recordKinds.try || typeof value !== 'string') return false;
+    return (
+      value.includes('"isOnce":true') && value.includes('"isRunning":true') && !hasEnded(durable, name, at)
+    );
+  })?.name;
+}
+
 /** A repair begins the tries afresh, but may leave their record. A quote within a JSON string is escaped, so an error cannot match. */
 function isOfGeneration({ value }: DurableValue, generation: number): boolean {
   const recorded = typeof value === 'string' ? /"generation":(\d+)/.exec(value)?.[1] : undefined;

@@ -34,7 +34,7 @@ export function unpackedPlainStep(task: Task, logged: LoggedValue): (LoggedValue
   return { at: originOf(task) + to, name, kind, value, tookMs: ms };
 }
 
-export function tookMsOf({ tookMs, ms }: LoggedValue): number | undefined {
+export function tookMsOf({ tookMs, ms }: Pick<LoggedValue, 'tookMs' | 'ms'>): number | undefined {
   return tookMs ?? ms;
 }
 

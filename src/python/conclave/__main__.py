@@ -28,7 +28,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--only-given-servers", action="store_true", default=None, help="ignore the servers that NATS advertises")
     add("--fleet", metavar="NAME", help="fleet name (default: CONCLAVE_FLEET, or default)")
     add("--id", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
-    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS") or 10, help="handlers at once (default: 10)")
+    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS") or None, help="handlers at once (default: 10)")
     add("--capability", action="append", default=[], help="a capability that tasks can require; may be repeated")
     add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks at the end (default: 30)")
     add("--threads", type=int, help="threads that all plain functions share (default: up to 32 for each attempt)")

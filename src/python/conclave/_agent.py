@@ -82,6 +82,7 @@ class AgentOptions:
     #: In seconds.
     drain: float
     max_silence_ms: int
+    has_default_slots: bool
 
 
 class Restored(ConclaveError):
@@ -115,6 +116,8 @@ class Agent:
         self._inbox: Subscription | None = None
         self._ballots = Ballots(self._vote, lambda ballot: self._ask("ballot", encode(ballot)))
         self._features = [*_FEATURES, "noVote" if app.voter is None else "panels"]
+        if options.has_default_slots:
+            self._features.append("defaultSlots")
         self._term = 0
         self._interval = 1.0
         #: Monotonic time from which the agent warns that it reaches no leader.

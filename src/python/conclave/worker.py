@@ -38,7 +38,7 @@ class Worker:
         servers: str | Sequence[str] | None = None,
         *,
         id: str | None = None,
-        slots: int = 10,
+        slots: int | None = None,
         capabilities: Sequence[str] = (),
         labels: Mapping[str, str] | None = None,
         drain: Duration = 30,
@@ -48,7 +48,8 @@ class Worker:
         **options: Unpack[ConnectOptions],
     ) -> None:
         """
-        `slots` is how many handlers run at once. `drain` is how long they may go on after `stop`.
+        `slots` is how many handlers run at once; by default ten, and one more beside each that seems to hang.
+        `drain` is how long they may go on after `stop`.
         `threads` is how many threads all plain functions share; by default, each attempt has up to 32 of its own.
         `max_silence` is how long a call may keep the interpreter's lock before the worker is declared dead.
         A `retired` worker gets only the tasks that need its code.
@@ -56,7 +57,7 @@ class Worker:
         if not app.handlers and app.voter is None:
             raise invalid("app", "has no handlers; add one with @app.task() or @app.workflow()")
         _check_hooks(app)
-        if type(slots) is not int or not 1 <= slots <= 10_000:
+        if slots is not None and (type(slots) is not int or not 1 <= slots <= 10_000):
             raise invalid("slots", "must be a whole number from 1 to 10000")
         if threads is not None and (type(threads) is not int or not 1 <= threads <= 10_000):
             raise invalid("threads", "must be a whole number from 1 to 10000")
@@ -68,7 +69,7 @@ class Worker:
         self.id = checked_id(self._given_id or _new_id(), "id")
         profile = Profile(
             handles=list(app.handlers),
-            slots=slots,
+            slots=slots or 10,
             capabilities=list(capabilities),
             labels=dict(labels or {}),
             priority=0,
@@ -78,7 +79,7 @@ class Worker:
             profile["retired"] = True
         drain_seconds = milliseconds(drain, "drain") / 1000
         settings = settings_of(servers, options)
-        self._options = AgentOptions(settings, profile, Announcement(app), drain_seconds, max_silence_ms)
+        self._options = AgentOptions(settings, profile, Announcement(app), drain_seconds, max_silence_ms, slots is None)
         self._app = app
         self._thread_count = threads
         self._agent: Agent | None = None

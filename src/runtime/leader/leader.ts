@@ -26,6 +26,7 @@ import { OwnStarts } from './own-starts.ts';
 import { Feed } from './dispatch/feed.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
 import { FormatWatch } from './watches/format-watch.ts';
+import { HangWatch } from './watches/hang-watch.ts';
 import { LedgerWatch } from './watches/ledger-watch.ts';
 import type { Liveness } from './watches/liveness.ts';
 import { MemberWatch } from './watches/member-watch.ts';
@@ -92,6 +93,7 @@ export class Leader {
   readonly #sources: LeaderSources = new LeaderSources(this);
   readonly #electorates: LateElectorates;
   readonly #formatWatch: FormatWatch;
+  readonly #hangWatch: HangWatch;
   /** Who requested an election. */
   #electionAsked: Pick<Asked, 'by'> = {};
   readonly #afterHandover: (() => void)[] = [];
@@ -132,6 +134,7 @@ export class Leader {
       onPolled: () => this.#recordRestore(),
     });
     this.#formatWatch = new FormatWatch(this);
+    this.#hangWatch = new HangWatch(this, state);
     this.retention = new LeaderRetention(this);
     this.waits = new ClientWaits(this, state, this.retention.awaited, this.values.archive.reader);
     this.#alarm = this.#newAlarm();
@@ -318,6 +321,7 @@ export class Leader {
     this.directives.close();
     this.#ledgerWatch.close();
     this.#formatWatch.close();
+    this.#hangWatch.close();
     this.#alarm.close();
     this.listIndex.close();
     this.values.close();
@@ -388,6 +392,7 @@ export class Leader {
     this.#ownStarts.observe(event);
     this.#sources.observe(event);
     this.samples.observe(event);
+    this.#hangWatch.observe(event);
     if (event.type === 'task.attemptFailed' && event.isPatient === true) {
       this.#failureLog ??= new FailureLog(this.state, this.options);
       this.committer.afterCommit(this.#failureLog.prepareTry(event));

@@ -1,6 +1,6 @@
 /** An agent's bindings by type and version, and what it tells the fleet about them. */
 import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
-import type { Profile } from '../../domain/base/events.ts';
+import type { OwnProfile } from '../../domain/base/slots.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { AnnouncedSource } from '../../domain/base/source.ts';
 import { chooseVersion, FIRST_VERSION, type TypeVersions } from '../../domain/versions/versions.ts';
@@ -104,7 +104,7 @@ function sourcesIn(registry: Registry): [type: string, source: AnnouncedSource][
 export function profileOf(
   registry: Registry,
   slots?: number,
-): Pick<Profile, 'handles' | 'failureHooks' | 'sources' | 'pools'> {
+): Pick<OwnProfile, 'handles' | 'failureHooks' | 'sources' | 'pools' | 'hasDefaultSlots'> {
   const hooked = [...registry].filter(([, versions]) => versions.some(({ hook }) => hook !== undefined));
   const sources = sourcesIn(registry).map(([, source]) => source);
   const profile = {
@@ -115,7 +115,8 @@ export function profileOf(
   const kinds = [...registry]
     .filter(([type]) => type !== ANY_TYPE)
     .map(([type, versions]) => ({ type, kind: (versions.at(-1) ?? versions[0]).definition.kind }));
-  return { ...profile, ...given({ pools: slots === undefined ? defaultPools(profile, kinds) : undefined }) };
+  if (slots !== undefined) return profile;
+  return { ...profile, ...given({ pools: defaultPools(profile, kinds) }), hasDefaultSlots: true };
 }
 
 /** What the agent's heartbeats say about its versions. */

@@ -66,7 +66,8 @@ export class AgentChoice {
     } else if (type === 'task.cleanupStarted') this.#siblings.note(this.#state.tasks.get(event.id) as Task);
     else if (type === 'task.saved') {
       if (event.freesSlot === true) this.#touchAgentOf(this.#state.tasks.get(event.id) as Task);
-    } else if (type === 'format.raised') for (const id of this.#state.members.keys()) this.slots.touch(id);
+    } else if (type === 'format.raised' || type === 'hang.suspected' || type === 'hang.ended')
+      for (const id of this.#state.members.keys()) this.slots.touch(id);
     else {
       const member = memberOf(event);
       if (member !== null) this.slots.memberChanged(member);

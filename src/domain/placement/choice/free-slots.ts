@@ -1,4 +1,5 @@
 /** The agents that have a free slot, in one heap for each class of agents and pool of slots. The least loaded is chosen, and ties rotate. */
+import { addedSlots } from '../../hangs/hangs.ts';
 import { KeyedHeap } from '../../../lib/heap.ts';
 import { fullRolesOf } from '../../base/actor-tasks.ts';
 import type { AgentId } from '../../base/ids.ts';
@@ -196,7 +197,8 @@ export class FreeSlots {
     const { id, profile } = member;
     // Runs twice for each task, and most agents have one pool.
     const hasPools = profile.pools !== undefined;
-    const slots = hasPools ? slotsIn(profile, pool) : profile.slots;
+    const added = this.#state.hangs.size === 0 ? 0 : addedSlots(this.#state, member, pool);
+    const slots = (hasPools ? slotsIn(profile, pool) : profile.slots) + added;
     const kept = this.#kept.get(id)?.filter((type) => poolOf(profile, type) === pool).length ?? 0;
     const used = (hasPools ? usedIn(member, pool) : usedSlots(member)) + kept;
     if (used >= slots) return undefined;

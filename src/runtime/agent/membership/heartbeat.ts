@@ -1,7 +1,7 @@
 /** Builds an agent's heartbeat from its profile, its condition and its process's role in the fleet. */
 import type { TypeVersions } from '../../../domain/versions/versions.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import type { Profile } from '../../../domain/base/events.ts';
+import type { OwnProfile } from '../../../domain/base/slots.ts';
 import { supportedFormat } from '../../../domain/formats/format.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
@@ -14,7 +14,7 @@ import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { SERVER_NAME_MAX, VOTING_LISTED_MAX, type Heartbeat } from '../../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../../ledger/append-times.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
-import { NO_VOTE, agentFeatures } from '../../../domain/formats/agent-features.ts';
+import { DEFAULT_SLOTS, NO_VOTE, agentFeatures } from '../../../domain/formats/agent-features.ts';
 import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
@@ -43,7 +43,7 @@ export interface Standing {
 /** The agent that a heartbeat describes. */
 export interface HeartbeatSource extends AgentDependencies {
   readonly settings: Settings;
-  readonly profile: () => Profile;
+  readonly profile: () => OwnProfile;
   readonly versions?: TypeVersions;
   readonly hasWhileLeading?: boolean;
   readonly condition: Condition;
@@ -89,7 +89,7 @@ const FAULT_CHARS_MAX = 512;
 export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
   const { serverId, serverName } = source.bus;
-  const { electable, priority, maxSilenceMs } = profile();
+  const { electable, priority, maxSilenceMs, hasDefaultSlots } = profile();
   const { isStandby, lacksDirectory, ledgerAt, fault } = standing();
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
@@ -118,7 +118,10 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ledgerAt,
     term: term(),
     format: supportedFormat(source.settings),
-    features: [...agentFeatures.map((each) => (each === 'panels' && now.voting === null ? NO_VOTE : each))],
+    features: [
+      ...agentFeatures.map((each) => (each === 'panels' && now.voting === null ? NO_VOTE : each)),
+      ...(hasDefaultSlots === true ? [DEFAULT_SLOTS] : []),
+    ],
     versions: (source.versions ?? []).map(({ higher, ...each }) =>
       higher === undefined ? each : { ...each, higher: [...higher] },
     ),

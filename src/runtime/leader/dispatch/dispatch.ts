@@ -27,11 +27,13 @@ import { MailWatch } from './mail-watch.ts';
 import { RequestWindow } from '../../messaging/request-window.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
+import { ABANDONED } from '../../../domain/hangs/hangs-model.ts';
 import { EVERYTHING } from '../../../domain/limits/scopes.ts';
 import { voteKey } from '../../../wire/messages/votes.ts';
 import { Seating } from './seating.ts';
 import { moveReasons } from '../../../domain/base/daemon.ts';
 import { FailedVoters } from './failed-voters.ts';
+import { awaitedVoters, SilentVoters } from './silent-voters.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
@@ -55,6 +57,7 @@ export class Dispatch {
   readonly #actorOrder: ActorOrder;
   readonly #seating: Seating;
   readonly #failedVoters: FailedVoters;
+  readonly #silentVoters: SilentVoters;
   /** Ends the wait of an actor for its turn, even if no further entry is committed. */
   readonly #turnTimer: Timeout;
   #isStopped = false;
@@ -75,10 +78,12 @@ export class Dispatch {
       isUnacknowledged: (agent, item) => this.#boxes.get(agent)?.vote.has(voteKey(item)) === true,
       flush: () => this.flush(),
     });
-    this.#failedVoters = new FailedVoters(options.state, options.clock, (agent, id) => {
+    const askAgain = (agent: AgentId, id: ProposalId): void => {
       this.#box(agent).vote.set(id, { id });
       this.flush();
-    });
+    };
+    this.#failedVoters = new FailedVoters(options.state, options.clock, askAgain);
+    this.#silentVoters = new SilentVoters(options.state, options.clock, askAgain);
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
@@ -127,6 +132,9 @@ export class Dispatch {
         // If this message is lost with its leader, the agent's next heartbeat leads to the same abort.
         this.#abortAttempt(event.id, event.stopped, CALL_DROPPED);
         break;
+      case 'hang.abandoned':
+        this.#abortAttempt(event.id, event.attempt, ABANDONED);
+        break;
       case 'proposal.opened':
         this.#askForVotes(event.proposal.id);
         break;
@@ -140,6 +148,7 @@ export class Dispatch {
       case 'proposal.decided':
         this.#tellVoters(event.id);
         this.#failedVoters.close(event.id);
+        this.#silentVoters.close(event.id);
         break;
       case 'fleet.held':
         this.#isHeld = true;
@@ -231,6 +240,7 @@ export class Dispatch {
     this.#turnTimer.clear();
     this.#seating.stop();
     this.#failedVoters.stop();
+    this.#silentVoters.stop();
     this.#boxes.clear();
     this.#expected.clear();
   }
@@ -303,11 +313,9 @@ export class Dispatch {
     const proposal = this.#options.state.proposals.get(id);
     if (proposal === undefined) return;
     this.#seating.open(proposal);
-    const { electorate, outsiders } = proposal.spec;
-    for (const voter of electorate) {
-      const member = this.#options.state.members.get(voter.id as AgentId);
-      if (member === undefined || !isPresent(member) || proposal.ballots.has(voter.id)) continue;
-      if (!outsiders.includes(voter.id)) this.#box(member.id).vote.set(id, { id });
+    for (const agent of awaitedVoters(this.#options.state, proposal)) {
+      this.#box(agent).vote.set(id, { id });
+      this.#silentVoters.asked(proposal);
     }
   }
 
@@ -338,9 +346,11 @@ export class Dispatch {
 
   /** A rejoining agent is asked again, because its outbox was deleted when it left or died. */
   #askForVotesOf(id: AgentId): void {
-    for (const { status, spec, ballots } of this.#options.state.proposals.values()) {
+    for (const proposal of this.#options.state.proposals.values()) {
+      const { status, spec, ballots } = proposal;
       if (status !== 'open' || ballots.has(id) || !isElector(spec, id)) continue;
       this.#box(id).vote.set(spec.id, { id: spec.id });
+      this.#silentVoters.asked(proposal);
     }
   }
 

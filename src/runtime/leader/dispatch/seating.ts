@@ -6,6 +6,7 @@ import type { EventOf } from '../../../domain/base/events.ts';
 import type { AgentId, ProposalId } from '../../../domain/base/ids.ts';
 import { isPresent, presentMember, type Member, type Proposal } from '../../../domain/base/state.ts';
 import { hasFilledItsSeat, settledByPanel } from '../../../domain/votes/panel.ts';
+import { VOTER_SILENCE_MS } from '../../../domain/votes/silence.ts';
 import { doubledMs } from '../../../lib/backoff.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Clock } from '../../../ports.ts';
@@ -18,10 +19,8 @@ import { offersSeat } from '../../../domain/votes/seat-holders.ts';
 import { pauseAfterErrors } from './failed-voters.ts';
 
 const REVIEW_MS = 1_000;
-/** The longest delay after an error until another agent is asked. A request without an answer is repeated after this time too, which a busy voter ignores. */
+/** The longest delay after an error until another agent is asked. A request without an answer is repeated after this time too, which a busy voter ignores at first. */
 const ASK_AGAIN_MS = 15_000;
-/** A vote may last a day for its people's sake. A voter that hangs must not hold its seat for half of that. */
-const PATIENCE_MS_MAX = 300_000;
 /** The time until an agent on probation gets its first trial of the seat. */
 const PROBATION_MS = 600_000;
 
@@ -89,7 +88,7 @@ export class Seating {
   /** Whether a voter has been asked so lately that the review which finds it too slow may be yet to come, or will be asked again. */
   get awaitsVoter(): boolean {
     const { state, clock } = this.#options;
-    const since = clock.now() - PATIENCE_MS_MAX - 2 * REVIEW_MS;
+    const since = clock.now() - VOTER_SILENCE_MS - 2 * REVIEW_MS;
     return [...this.#panels.values()]
       .flat()
       .some(
@@ -167,7 +166,7 @@ export class Seating {
       }
       for (const seat of seats) this.#checkHolder(seat, proposal);
       const due = seats.filter(({ holder, dueAt }) => holder === null && dueAt <= clock.now());
-      const patienceMs = Math.min((proposal.spec.deadlineAt - proposal.openedAt) / 2, PATIENCE_MS_MAX);
+      const patienceMs = Math.min((proposal.spec.deadlineAt - proposal.openedAt) / 2, VOTER_SILENCE_MS);
       const overdue = seats.filter(
         ({ holder, heldSince }) => holder !== null && clock.now() - heldSince >= patienceMs,
       );

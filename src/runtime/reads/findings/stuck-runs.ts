@@ -1,6 +1,7 @@
 /** Finds runs that have stayed in one state for long, and wait for neither a timer nor a child. */
 import { isSourceTask } from '../../../domain/base/source.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
+import { hangKey } from '../../../domain/hangs/hangs-model.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { HOUR_MS } from '../../../lib/duration.ts';
@@ -43,6 +44,8 @@ function stuckIn(lane: Lane, usual: number, { catalog, at, queues }: WorkSight):
     if (isSourceTask(spec) || task.daemon !== undefined) continue;
     // A call that blocks others has a row of its own.
     if (isBlockedByCall(task)) continue;
+    // So has an attempt that seems to hang.
+    if (catalog.state.hangs.has(hangKey({ id: spec.id, attempt: task.attempt }))) continue;
     // So has a queue that stands still, which also names the handlers that hold it up.
     if (queues.some((queue) => isPartOf(queue, task))) continue;
     // A diverged task has a row of its own, or is among the reasons for `degraded`.

@@ -15,6 +15,7 @@ import { failingAgents } from './failing-agents.ts';
 import { failingSteps } from './failing-steps.ts';
 import { unawaitedRejections } from './failures.ts';
 import type { Concern, Occurrence, HealthFacts, WorkSight } from './finding.ts';
+import { hungWork } from './hung-work.ts';
 import { queueFindings } from './standing-queues.ts';
 import { stuckRuns } from './stuck-runs.ts';
 import { unfinishedRuns } from './unfinished-runs.ts';
@@ -217,6 +218,12 @@ export const findingTable = {
   failing_votes: { ...attention('vote', 'votes'), noun: 'vote problem', look: voteProblems },
   expiring_votes: { ...attention('vote', 'votes'), noun: 'vote', look: expiringVotes },
   blocking_calls: { ...stuck, noun: 'blocked actor', filter: { sort: 'entered' }, look: blockingCalls },
+  hung_work: {
+    ...stuck,
+    noun: 'hung step or handler',
+    filter: { status: 'running', sort: 'entered' },
+    look: hungWork,
+  },
   hung_queues: { ...queue, coveredBy: ['hung_handlers'], look: (sight) => queueFindings(sight, true) },
   standing_queues: { ...queue, look: (sight) => queueFindings(sight, false) },
   stuck_runs: { ...stuck, noun: 'state', filter: { sort: 'entered' }, look: stuckRuns },
