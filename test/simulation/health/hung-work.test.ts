@@ -20,9 +20,9 @@ async function mailer(handlerOf, { successes = 20, tookMs = 100, agent = {} } = 
   const calls = { hung: 0, running: 0, runningMax: 0 };
   const send = async ({ payload }) => {
     if (payload === 99 && (calls.hung += 1) === 1) {
-await answered;
-return;
-}
+      await answered;
+      return;
+    }
     calls.runningMax = Math.max(calls.runningMax, (calls.running += 1));
     await sim.sleep(tookMs);
     calls.running -= 1;

@@ -76,7 +76,10 @@ function addAttempt(tallies: Tallies, task: Task): void {
 }
 
 /** The duration of a step with several tries includes the pauses between them. */
-function addStep(tallies: Tallies, value: Pick<LoggedValue, 'name' | 'kind' | 'journal' | 'tookMs' | 'ms'>): void {
+function addStep(
+  tallies: Tallies,
+  value: Pick<LoggedValue, 'name' | 'kind' | 'journal' | 'tookMs' | 'ms'>,
+): void {
   if (value.kind !== 'step' || (value.journal?.tries ?? 1) > 1) return;
   const tookMs = tookMsOf(value);
   if (tookMs !== undefined) add(tallies, foldedName(value.name), tookMs);
