@@ -7,10 +7,10 @@ import type { Asked } from '../base/request-fields.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 
-interface OfAttempt {
+type OfAttempt = {
   readonly id: TaskId;
   readonly attempt: number;
-}
+};
 
 /** It lasts while the handler runs, and so may outlive its attempt and its task. */
 export interface Hang extends OfAttempt {

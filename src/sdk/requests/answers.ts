@@ -6,7 +6,7 @@ import type { AnswerView } from '../../wire/messages/waits.ts';
 import { untilAborted } from '../../lib/until-aborted.ts';
 import { plainAwait } from './awaiter.ts';
 import type { Caller } from './caller.ts';
-import type { PendingWait, Waits } from './waits.ts';
+import type { AskedWait, Waits } from './waits.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import { given } from '../../domain/base/fields.ts';
 
@@ -15,7 +15,7 @@ export interface StoredRequest {
   /** After a repeated idempotency key, this is the ticket of the first request. */
   readonly ticket: string;
   /** The wait that left together with the request. Its result is null after any error. */
-  readonly earlyAnswer: PendingWait<AnswerView>;
+  readonly earlyAnswer: AskedWait<AnswerView>;
 }
 
 /** How many tickets one request confirms, which keeps it small, and how many may wait for that. Further answers expire instead. */

@@ -20,7 +20,7 @@ import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
 import { untilAborted } from '../../lib/until-aborted.ts';
 import { plainAwait } from './awaiter.ts';
-import type { PendingWait, Waits } from './waits.ts';
+import type { AskedWait, Waits } from './waits.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import { withLargeState, type ValueReader } from './large-values.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
@@ -40,7 +40,7 @@ const asking: AskOptions = { timeoutMs: 60_000, heldMs: POLL_WAIT_MS, wait: plai
 /** The receipt of a message whose sender waits for the snapshot. */
 export interface Followed extends Pick<ReceiptView, 'id' | 'number'> {
   /** The wait that left together with the message. Its result is null after any error. */
-  readonly earlyWait?: PendingWait<MessageDelivery> | undefined;
+  readonly earlyWait?: AskedWait<MessageDelivery> | undefined;
 }
 
 export interface TakenRecord extends InstanceRecord {
