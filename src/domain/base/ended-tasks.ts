@@ -5,7 +5,7 @@
 import { bytesWithGate, taskBytes } from './bytes.ts';
 import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
-import { kindOf } from './task-kind.ts';
+import { hasActorState } from './task-kind.ts';
 
 /** The fields of `FleetState` that hold them. */
 export const endedQueues = ['ended', 'failed', 'runs', 'failedRuns'] as const;
@@ -36,7 +36,7 @@ export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task)
 
 /** Such a task stays until it is retried, cancelled or deleted. */
 export function isFailedActor(task: Task): boolean {
-  return task.status === 'failed' && kindOf(task) === 'actor';
+  return task.status === 'failed' && hasActorState(task);
 }
 
 /** The field of `FleetState` that lists an ended task. */

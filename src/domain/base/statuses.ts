@@ -45,3 +45,12 @@ export function isOneOf<Name extends string>(names: readonly Name[], value: unkn
 export function zeroFor<Status extends string>(statuses: readonly Status[]): Record<Status, number> {
   return Object.fromEntries(statuses.map((status) => [status, 0])) as Record<Status, number>;
 }
+
+/**
+ * - `plain`: each attempt runs its handler from the start.
+ * - `workflow`: it keeps records, messages or children, and each attempt replays its handler.
+ * - `machine`: an instance of a statechart, which continues from its stored state.
+ * - `actor`: made by `defineActor`. It continues from its stored state, and its messages are calls.
+ */
+export const taskKinds = ['plain', 'workflow', 'machine', 'actor'] as const;
+export type TaskKind = (typeof taskKinds)[number];

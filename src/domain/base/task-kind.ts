@@ -1,27 +1,32 @@
 /**
- * What a task is, as far as the ledger knows. Code that treats the kinds differently switches over `kindOf` without a default, so that
- * the compiler names every such place.
+ * What a task is. Code that treats the kinds differently switches over `kindOf` without a default, so that the compiler names every such
+ * place.
  */
 import type { Task } from './state.ts';
+import type { TaskKind } from './statuses.ts';
 
-/**
- * - `plain`: it keeps nothing between its attempts.
- * - `workflow`: it keeps records, messages or children, and each attempt replays its handler.
- * - `machine`: an instance of a statechart, which continues from its stored state.
- * - `actor`: made by `defineActor`. It continues from its stored state, and its messages are calls.
- */
-export const taskKinds = ['plain', 'workflow', 'machine', 'actor'] as const;
-export type TaskKind = (typeof taskKinds)[number];
+type Kinded = Pick<Task, 'spec' | 'durable' | 'kind'>;
 
-/**
- * Only a handler knows what it is, so an actor or a machine counts as a plain task or a workflow until it has stored its first state.
- * The kind never changes after that, and a cold task keeps it.
- */
-export function kindOf({ spec, durable }: Pick<Task, 'spec' | 'durable'>): TaskKind {
+/** A bare handler, or a task that has had no assignment in format 11, counts as a workflow if it has any durable state. */
+export function kindOf(task: Kinded): TaskKind {
+  return certainKindOf(task) ?? (task.durable === undefined ? 'plain' : 'workflow');
+}
+
+/** What the task has stored wins over an announcement, since a deployment may redefine its type. */
+export function certainKindOf({ spec, durable, kind }: Kinded): TaskKind | undefined {
   if (durable?.isActor === true) return 'actor';
   if (spec.parent?.actor === 'machine') return 'machine';
-  if (durable === undefined) return 'plain';
-  return durable.states.length > 0 || durable.saved.get('machine')?.kind === 'machine'
-    ? 'machine'
-    : 'workflow';
+  if (durable === undefined) return kind;
+  if (durable.states.length > 0 || durable.saved.get('machine')?.kind === 'machine') return 'machine';
+  return durable.call === undefined ? kind : 'actor';
+}
+
+/** Like `kindOf`, while these changes are decided. A bare handler first says with them that it is an actor. */
+export function isActorWith(task: Kinded, changes: { readonly isActor?: true }): boolean {
+  return changes.isActor === true || kindOf(task) === 'actor';
+}
+
+/** An actor is protected from expiry, retention and cancellation only once it has a state to lose. */
+export function hasActorState({ durable }: Pick<Task, 'durable'>): boolean {
+  return durable?.isActor === true;
 }

@@ -3,7 +3,7 @@
  * slow; the simulation and the tests run them after every entry.
  */
 import { addedSlots } from '../hangs/hangs.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { endedQueues, queueOf } from '../base/ended-tasks.ts';
@@ -125,7 +125,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   // A workflow outlives the default expiry of a broadcast, and may complete in its cleanup.
   const mayOutlive =
     task.durable !== undefined && (task.defaultExpiresMs !== undefined || status === 'completed');
-  const mayExpire = task.durable?.cleanup === undefined && kindOf(task) !== 'actor' && !mayOutlive;
+  const mayExpire = task.durable?.cleanup === undefined && !hasActorState(task) && !mayOutlive;
   if (expiresMs !== undefined && current !== undefined && mayExpire && !isDefaulted)
     check(
       current.assignedAt < (task.retriedAt ?? task.submittedAt) + expiresMs,

@@ -47,13 +47,21 @@ export function isAnonymous({ known }: Sample): boolean {
   return known.includes(ID);
 }
 
-function sharedStringsOf({ spec, status, attempts, segments = [], durable }: Task): unknown[] {
+function sharedStringsOf({
+  spec,
+  status,
+  kind: taskKind,
+  attempts,
+  segments = [],
+  durable,
+}: Task): unknown[] {
   const { states = [], visited = [], saved, mailbox, children, past = [], waits = [] } = durable ?? {};
   const relatives = [...(children?.values() ?? []), ...past];
   return [
     ...commonStrings,
     spec.type,
     status,
+    taskKind,
     // Only tasks with the same capabilities share a model.
     ...spec.requiredCapabilities,
     ...states,

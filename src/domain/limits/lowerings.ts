@@ -48,7 +48,7 @@ function isEarlierWork({ tasks }: FleetState, task: Task, lowering: Lowering): b
     const parent = tasks.peek(spec.parent.id);
     // A child that waits must not fail because retention has dropped its parent.
     if (parent === undefined) return chainOf(spec.parent.id) < lowering.tasksCreated;
-    if (!isWorkflowRun(parent)) return false;
+    if (kindOf(parent) !== 'workflow') return false;
     current = parent;
   }
   return true;
@@ -57,9 +57,4 @@ function isEarlierWork({ tasks }: FleetState, task: Task, lowering: Lowering): b
 /** What one task may cost, or null for any cost. */
 function costMaxOf(rate: Rate | null): number | null {
   return rate === null || rate.counts === 'tasks' ? null : rate.starts;
-}
-
-/** An actor is taken for a workflow until it has stored a state, but has begun a call by then. */
-function isWorkflowRun(task: Task): boolean {
-  return kindOf(task) === 'workflow' && task.durable?.call === undefined;
 }

@@ -10,7 +10,7 @@ import {
 } from '../base/carried.ts';
 import { refused, type Refusal } from '../base/decision.ts';
 import type { Task } from '../base/state.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { isActorWith } from '../base/task-kind.ts';
 import type { OutgoingMessage } from '../tasks/decide-send.ts';
 import { carriedByTask, inheriting } from '../tasks/inherit-carried.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
@@ -101,12 +101,9 @@ function sourceOf(task: Task, changes: Effects<object, object>, { carriedOf }: E
 }
 
 /** Undefined unless the task is an actor. A call without steps can only set reminders, and is then the last of its report. */
-export function callOf(
-  task: Task,
-  { call, read, isActor }: Effects<object, object>,
-): SentMessage | undefined {
-  const last = isActor === true || kindOf(task) === 'actor' ? read?.at(-1) : undefined;
-  return sentMessageOf(task, call ?? task.durable?.call ?? last);
+export function callOf(task: Task, changes: Effects<object, object>): SentMessage | undefined {
+  const last = isActorWith(task, changes) ? changes.read?.at(-1) : undefined;
+  return sentMessageOf(task, changes.call ?? task.durable?.call ?? last);
 }
 
 function sentMessageOf({ durable }: Task, number: number | undefined): SentMessage | undefined {

@@ -1,10 +1,9 @@
 /** The leader's part in the messages that leave with a method's state: see `src/sdk/steps/journal/held-sends.ts`. */
 import { refused, type Refusal } from '../base/decision.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import { kindOf } from '../base/task-kind.ts';
 import { isReminder, type AddressedMessage } from '../tasks/decide-send.ts';
 import { recipientOf, taskAt } from '../tasks/recipients.ts';
-import { currentAnnouncement } from '../types/known-types.ts';
+import { kindOfType, knownKindOf } from '../types/announced-kinds.ts';
 import { HOLD_FIELD } from '../workflows/step-kinds.ts';
 
 const toBeHeld = refused('CONFLICT', 'the recipient is an actor: hold the message until its call ends', [
@@ -29,11 +28,11 @@ export function needsChecks(state: FleetState, outgoing: AddressedMessage): bool
   );
 }
 
-/** An actor that has no state yet is known by its type. */
+/** A bare handler's own type is one of actors, or it would hold nothing. */
 function goesToActor(state: FleetState, sender: Task, outgoing: AddressedMessage): boolean {
   const task = taskAt(state, outgoing);
-  if (task !== undefined && kindOf(task) === 'actor') return true;
   const type = (task?.spec ?? outgoing.start)?.type;
   if (type === undefined) return false;
-  return type === sender.spec.type || currentAnnouncement(state, type)?.definition.kind === 'actor';
+  const kind = task === undefined ? kindOfType(state, type) : knownKindOf(state, task);
+  return kind === 'actor' || type === sender.spec.type;
 }

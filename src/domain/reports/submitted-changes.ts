@@ -1,7 +1,7 @@
 /** Gives the children, starts, messages and votes of a report their submitter. The leader does this, so no agent can name another. */
 import type { Task } from '../base/state.ts';
 import { submitterBytes, withSubmitter, type Submitter } from '../base/submitter.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { isActorWith } from '../base/task-kind.ts';
 import { callOf } from './carried-changes.ts';
 import type { TaskChanges } from './changes.ts';
 
@@ -39,5 +39,5 @@ export function inheritedSubmitterBytes(task: Task, changes: Effects): number {
 function submitterOf(task: Task, changes: Cause): Submitter | undefined {
   const call = callOf(task, changes);
   if (call !== undefined) return call.submitter;
-  return changes.isActor === true || kindOf(task) === 'actor' ? undefined : task.spec.submitter;
+  return isActorWith(task, changes) ? undefined : task.spec.submitter;
 }

@@ -8,7 +8,7 @@ import { kindOf } from '../base/task-kind.ts';
 import { CLEANUP_MS } from '../base/workflow-bounds.ts';
 import { handlesType } from '../divergence/apply-divergence.ts';
 import type { AnnouncedType } from '../types/announced-type.ts';
-import { currentAnnouncement, findAnnouncement } from '../types/known-types.ts';
+import { announcedBy, currentAnnouncement } from '../types/known-types.ts';
 import { pausedStepsOf } from '../workflows/failing-steps.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { hasRecordedWork } from '../workflows/recorded-work.ts';
@@ -95,11 +95,10 @@ function hasGoneOn(task: Task): boolean {
   return [...(task.durable?.saved.values() ?? [])].some(({ kind }) => kind === recordKinds.failure);
 }
 
-/** Actors, machines and their tasks, failure hooks, sources and daemons have rules of their own. An actor has begun a call before its first state. */
+/** Actors, machines and their tasks, failure hooks, sources and daemons have rules of their own. */
 export function isOrdinaryWork(task: Task): boolean {
-  const { spec, durable, daemon } = task;
-  if ((daemon ?? durable?.call ?? spec.failure ?? spec.source ?? spec.parent?.actor) !== undefined)
-    return false;
+  const { spec, daemon } = task;
+  if ((daemon ?? spec.failure ?? spec.source ?? spec.parent?.actor) !== undefined) return false;
   const kind = kindOf(task);
   return kind === 'plain' || kind === 'workflow';
 }
@@ -117,7 +116,6 @@ function announcementFor(state: FleetState, task: Task): AnnouncedType | 'unknow
 
 function announcedByAgent(state: FleetState, task: Task): AnnouncedType | undefined {
   const agent = currentAttempt(task)?.agent;
-  const digests = agent === undefined ? undefined : state.members.get(agent)?.profile.types;
-  const digest = digests?.find(({ type }) => type === task.spec.type);
-  return digest && findAnnouncement(state, digest)?.definition;
+  const member = agent === undefined ? undefined : state.members.get(agent);
+  return member && announcedBy(state, member, task.spec.type);
 }

@@ -77,14 +77,7 @@ export function decideLowering(context: DecisionContext, lowering: Lowering): Ve
   return accepted({ count, ranAbove });
 }
 
+/** Only a workflow replays what it has stored. */
 function isWorkflowRunAbove(task: Task, { version }: Lowering): boolean {
-  switch (kindOf(task)) {
-    case 'workflow':
-      return ranVersion(task) > version;
-    // Machines and actors continue from a state, and do not replay their steps.
-    case 'machine':
-    case 'actor':
-    case 'plain':
-      return false;
-  }
+  return kindOf(task) === 'workflow' && task.durable !== undefined && ranVersion(task) > version;
 }

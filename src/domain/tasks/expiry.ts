@@ -17,7 +17,7 @@ import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
 import { cleanupTermsOf, isBegunWorkflow } from './cleanup-terms.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { abortDeadlineOf } from '../workflows/stops.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import { endIdle, idleEndOf } from './idle-actors.ts';
 import { endCancelled, isActive } from './end-task.ts';
 
@@ -40,7 +40,7 @@ function givenExpiryOf(state: FleetState, task: Task): number | null {
 
 /** Like `expiryOf`, as far as the task alone tells. It has neither the bound of a schedule, nor what its type's announcement changes. */
 export function ownExpiryOf(task: Task): number | null {
-  if (kindOf(task) === 'actor') return idleEndOf(task);
+  if (hasActorState(task)) return idleEndOf(task);
   const { spec, durable } = task;
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;

@@ -2,9 +2,8 @@
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type DecidedValue, type LargeValue, type UploadedValue } from '../base/stored-value.ts';
-import { kindOf } from '../base/task-kind.ts';
 import { isMovable } from '../cold/core.ts';
-import { currentAnnouncement } from '../types/known-types.ts';
+import { kindOfType, knownKindOf } from '../types/announced-kinds.ts';
 import { latestNamed } from '../workflows/names.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { fixedDefaultsOf } from './type-defaults.ts';
@@ -26,18 +25,11 @@ export function refusalOfRepeat(context: DecisionContext, request: TaskRequest):
   );
 }
 
-/** Undefined for a bare handler, and for a type that no agent has announced. */
-function isWorkflowType(state: FleetState, type: string): boolean | undefined {
-  const kind = currentAnnouncement(state, type)?.definition.kind ?? 'handler';
-  return kind === 'handler' ? undefined : kind === 'workflow';
-}
-
+/** Of a bare handler, only saved values tell, or the digest that a reduced run has kept in their place. */
 export function isWorkflow(state: FleetState, task: Task): boolean {
-  const hasSteps =
-    task.reduced === undefined
-      ? kindOf(task) === 'workflow' && savedCountOf(task) > 0
-      : task.payloadDigest !== undefined;
-  return isWorkflowType(state, task.spec.type) ?? hasSteps;
+  const kind = knownKindOf(state, task);
+  if (kind !== undefined) return kind === 'workflow';
+  return task.reduced === undefined ? savedCountOf(task) > 0 : task.payloadDigest !== undefined;
 }
 
 /** The `payloadDigest` of a new task. It needs one only if its payload can leave memory. */
@@ -48,7 +40,9 @@ export function digestToStore(
   const { state } = context;
   const { type, options, payload } = request;
   if (options?.name === undefined || !isMovable(payload as string | null)) return undefined;
-  return isWorkflowType(state, type) === false ? undefined : digestOf(context, payload as string);
+  return (kindOfType(state, type) ?? 'workflow') === 'workflow'
+    ? digestOf(context, payload as string)
+    : undefined;
 }
 
 /** The digest of the payload with which the task, or its chain, was submitted. Undefined if an earlier format has not stored it. */

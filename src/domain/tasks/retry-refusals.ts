@@ -13,7 +13,7 @@ import { needsRead } from '../base/stored-value.ts';
 import { mayTryEarly } from './early-tries.ts';
 import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED, type AskAgain } from './retry-advice.ts';
 import type { DespiteHook } from './hook-retries.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 import { finishingText, obstacleToFinishing } from './unfinished.ts';
 
@@ -78,7 +78,7 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
     return wrongField('only', 'must not be given with `from`, `fresh` or `skip`');
   if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with `fresh`');
-  if (fresh === true && kindOf(task) === 'actor')
+  if (fresh === true && hasActorState(task))
     return wrongField(
       'fresh',
       'would discard the state of this actor; use `from` to repeat steps of its call, or `skip` to drop that call',

@@ -1,19 +1,19 @@
 /** Cancelling or deleting an actor discards its state, so both need `force`. */
 import { refused, type Refusal } from '../base/decision.ts';
 import type { Task, TaskStatus } from '../base/state.ts';
-import { kindOf, type TaskKind } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import { firstCallOf } from '../workflows/current-call.ts';
 import { isStopping } from '../workflows/workflow-state.ts';
 import type { TaskChoice } from './filters.ts';
 
 /** Whether a cancellation or deletion of such a task discards the state of an actor. One that has ended without a failure has none. */
-export function holdsActorState(kind: TaskKind, status: TaskStatus): boolean {
-  return kind === 'actor' && status !== 'completed' && status !== 'cancelled';
+export function holdsActorState(hasState: boolean, status: TaskStatus): boolean {
+  return hasState && status !== 'completed' && status !== 'cancelled';
 }
 
 /** For a change without `force`. An actor that is being cancelled has nothing more to lose. */
 export function refusalToDiscard(task: Task, change: 'cancel' | 'delete'): Refusal | null {
-  if (!holdsActorState(kindOf(task), task.status) || (task.status !== 'failed' && isStopping(task)))
+  if (!holdsActorState(hasActorState(task), task.status) || (task.status !== 'failed' && isStopping(task)))
     return null;
   const { id } = task.spec;
   const drop = `conclave retry ${id} --skip --call ${firstCallOf(task)?.number ?? 'N'} --dry-run`;

@@ -69,6 +69,7 @@ export const taskFields = {
   usedTries: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
   hasHookStep: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'drop' },
   unfinished: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'drop' },
+  kind: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
 } as const satisfies { [Name in keyof Task]-?: Row<Task[Name]> & { retry: 'keep' | 'drop' } };
 
 export const specFields = {

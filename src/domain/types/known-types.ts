@@ -3,6 +3,7 @@ import { present } from '../../lib/assert.ts';
 import type { TypeDigest } from '../base/events.ts';
 import { isInService, isPresent, type FleetState, type Member } from '../base/state.ts';
 import { TYPES_KEPT, type HeldAnnouncement, type KnownType } from './types-model.ts';
+import type { AnnouncedType } from './announced-type.ts';
 
 type Types = Pick<FleetState, 'types'>;
 
@@ -16,6 +17,11 @@ export function findAnnouncement(
   { type, digest }: TypeDigest,
 ): HeldAnnouncement | undefined {
   return types.get(type)?.announcements.find((each) => each.digest === digest);
+}
+
+export function announcedBy(state: Types, { profile }: Member, type: string): AnnouncedType | undefined {
+  const digest = profile.types?.find((each) => each.type === type);
+  return digest && findAnnouncement(state, digest)?.definition;
 }
 
 export function hasHolders({ announcements }: KnownType): boolean {

@@ -1,5 +1,5 @@
 /** How events change a task's saved values, mailbox and children. */
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState, kindOf } from '../base/task-kind.ts';
 import { assert, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
@@ -81,8 +81,7 @@ export function changeWorkflow(
 export function applySaved(state: FleetState, task: Task, event: EventOf<'task.saved'>): void {
   const { id, values = [], read, cancel, votes, started } = event;
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
-  if (event.moves !== undefined)
-    appendMoves(state, task, event.moves, event.isActor ?? kindOf(task) === 'actor');
+  if (event.moves !== undefined) appendMoves(state, task, event.moves, event.isActor ?? hasActorState(task));
   if (event.emitted !== undefined) appendEmitted(state, task, event.emitted);
   changeWorkflow(state, task, (durable) => {
     if (event.moves !== undefined) noteVisits(durable, event.moves);

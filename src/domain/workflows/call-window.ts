@@ -8,7 +8,7 @@
  */
 import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import type { CallWindow, WorkflowState } from './workflow-state.ts';
 
 /** One more than an attempt with steps takes. An attempt that takes both doubles the window. */
@@ -18,7 +18,7 @@ const CALLS_MIN = 2;
 export function moveCallWindow({ format }: FleetState, task: Task, durable: WorkflowState): void {
   const hasLeftCalls =
     format >= introducedIn.callWindows &&
-    kindOf(task) === 'actor' &&
+    hasActorState(task) &&
     firstCalls(durable, 1, durable.shown).calls > 0;
   if (hasLeftCalls) durable.window = nextWindow(durable);
   else if (durable.window !== undefined) durable.window = undefined;

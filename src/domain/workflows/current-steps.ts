@@ -14,15 +14,8 @@ export function recordedStepsOf(task: Task): readonly string[] {
     const step = currentAttempt(task)?.blame?.step;
     return step === undefined ? none : [step];
   }
-  if (status !== 'suspended' || durable === undefined) return none;
-  switch (kindOf(task)) {
-    case 'workflow':
-    case 'actor':
-      return [...listedNamesOf(durable), ...(unlistedStepsOf(task) ?? none)];
-    case 'plain':
-    case 'machine':
-      return none;
-  }
+  if (status !== 'suspended' || durable === undefined || kindOf(task) === 'machine') return none;
+  return [...listedNamesOf(durable), ...(unlistedStepsOf(task) ?? none)];
 }
 
 /**

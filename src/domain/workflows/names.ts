@@ -3,7 +3,7 @@ import type { TaskSpec } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { isStopping } from './workflow-state.ts';
 import type { NameRecord } from './workflows-model.ts';
-import { kindOf } from '../base/task-kind.ts';
+import { hasActorState } from '../base/task-kind.ts';
 import { noteMissed } from '../base/missed-lookups.ts';
 import { wasNotApproved } from '../base/not-approved.ts';
 
@@ -79,7 +79,7 @@ export function actorLabel(type: string, name: string, id: string): string {
 /** Why a failed task's name cannot be used, and the remedies. A sender that has not given the `name` may not be allowed to read it. */
 export function failedHolderText(task: Task, name: string | undefined): string {
   const { spec } = task;
-  if (kindOf(task) === 'actor') {
+  if (hasActorState(task)) {
     const actor = name === undefined ? `actor ${spec.id}` : actorLabel(spec.type, name, spec.id);
     return `${actor} has failed and keeps its state: fix the cause in its error and retry it, or drop only the failed call with \`conclave retry ${spec.id} --skip\``;
   }

@@ -4,15 +4,12 @@
  */
 import { Type, type Static, type TInteger, type TProperties, type TSchema } from '../validation/schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../../domain/health/durability.ts';
-import {
-  decisions,
+import { decisions,
   electionCauses,
   memberStates,
   proposalStatuses,
   taskStatuses,
-  weightings,
-} from '../../domain/base/statuses.ts';
-import { taskKinds } from '../../domain/base/task-kind.ts';
+  weightings, taskKinds } from '../../domain/base/statuses.ts';
 import { withViewedOptions } from '../messages/task-options.ts';
 import { slotPools } from '../../domain/base/slots.ts';
 import { submitter } from '../messages/submitter.ts';
@@ -215,7 +212,10 @@ const taskFields = {
   waiting: Type.Optional(
     Described('only of a task that has saved, suspended or been sent a message', {
       kind: Type.Optional(
-        words(taskKinds, 'what it is; a machine or an actor is known once it has stored a state'),
+        words(
+          taskKinds,
+          'what it is, as its agent has announced; inferred before its first attempt, and for a bare handler',
+        ),
       ),
       note: Nullable(Type.String(), 'where it stands, in its own words'),
       wakeAt: Nullable(Type.Number(), 'when it wakes at the latest; null unless suspended until a time'),

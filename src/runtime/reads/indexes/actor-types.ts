@@ -2,7 +2,7 @@
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import type { Catalog } from './catalog.ts';
 import { oldestIn } from './run-index.ts';
-import { currentAnnouncement } from '../../../domain/types/known-types.ts';
+import { kindOfType } from '../../../domain/types/announced-kinds.ts';
 
 /** Whether an actor of the type is suspended. */
 function hasActors(catalog: Catalog, type: string): boolean {
@@ -12,8 +12,8 @@ function hasActors(catalog: Catalog, type: string): boolean {
 }
 
 export function isTypeOfActors(catalog: Catalog, type: string): boolean {
-  const kind = currentAnnouncement(catalog.state, type)?.definition.kind;
-  if (kind !== undefined && kind !== 'handler') return kind === 'actor';
+  const kind = kindOfType(catalog.state, type);
+  if (kind !== undefined) return kind === 'actor';
   // The counts of calls also tell of a type whose actors are all busy or gone.
   for (const counts of catalog.state.methodCounts.values()) if (counts.type === type) return true;
   return hasActors(catalog, type);

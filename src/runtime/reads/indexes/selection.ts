@@ -22,7 +22,7 @@ import { isTypeOfActors } from './actor-types.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
 import { keptOrLatest, keptSuccessorOf, latestIdOf } from '../../../domain/workflows/chains.ts';
-import { kindOf } from '../../../domain/base/task-kind.ts';
+import { hasActorState } from '../../../domain/base/task-kind.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
@@ -187,8 +187,9 @@ function countSelected(
 }
 
 function isActorWithState(stored: StoredTask): boolean {
-  const kind = stored instanceof CompressedTask ? factsOfCompressed(stored).kind : kindOf(stored);
-  return holdsActorState(kind, stored.status);
+  const hasState =
+    stored instanceof CompressedTask ? factsOfCompressed(stored).hasActorState : hasActorState(stored);
+  return holdsActorState(hasState, stored.status);
 }
 
 /** Returns a test for the actors that a change leaves out. A compressed task has run, so it is not a new actor. */
