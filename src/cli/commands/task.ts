@@ -6,7 +6,7 @@ import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { ErrorCause } from '../../domain/base/events.ts';
-import { errorText, UNFINISHED_CLEANUP } from '../../domain/base/error-text.ts';
+import { errorText } from '../../domain/base/error-text.ts';
 import type { TaskView, Workflow } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { ago, brief, factsOf, percent, tableOf, type Cell, type Fact } from '../output/output.ts';
@@ -59,7 +59,8 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   const isActor = task.waiting?.actor !== undefined;
   const isHeld = task.status === 'suspended' || (isActor && task.endedAt === null);
   const why = isHeld && !isDiverged(task) && !shared.isJson ? await fleet.explain(id) : null;
-  const ending = task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).text : '';
+  const ending =
+    task.status === 'cancelled' && !shared.isJson ? (await fleet.explain(id)).clauses : undefined;
   const isInstance = !shared.isJson && workflow.saved.some(({ kind }) => kind === recordKinds.machine);
   const state = isInstance
     ? (await fleet.workflow(task.id, { value: recordKinds.machine })).saved[0]?.value
@@ -68,15 +69,11 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   const reminders = await remindersOf(fleet, task);
   print({ ...task, workflow: { ...workflow, ...(reminders && { reminders }) } }, () => {
     const now = Date.now();
-    const [text = '', call] = why?.text.split('; it has been in call ') ?? [];
     // The status, the note and the unread messages have lines of their own.
-    const [, wakes, vote] =
-      /^.*: it wakes (.*?)(?:; it has \d+ unread messages?)?(?:; it (waits for the approval .*))?$/s.exec(
-        text,
-      ) ?? [];
-    const facts: Fact[] = why === null ? [] : [wakes === undefined ? ['why', text] : ['wakes', wakes]];
+    const { wakes, why: text = why?.text, call, vote } = why?.clauses ?? {};
+    const facts: Fact[] = text === undefined ? [] : [wakes === undefined ? ['why', text] : ['wakes', wakes]];
     if (call !== undefined) facts.push(['in call', call]);
-    if (ending.startsWith(UNFINISHED_CLEANUP)) facts.push(['warning', clipped(ending, 300)]);
+    if (ending?.warning !== undefined) facts.push(['warning', clipped(ending.warning, 300)]);
     if (vote !== undefined) facts.push(['vote', vote]);
     facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task, now));
     return taskText(task, now, {

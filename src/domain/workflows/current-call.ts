@@ -54,6 +54,10 @@ export function isBlockedByCall(task: Task): boolean {
 }
 
 /** `call 7 (withdraw)` */
-export function callLabel({ number, type }: Pick<SentMessage, 'number' | 'type'>): string {
-  return type === null ? `call ${number}` : `call ${number} (${type})`;
+export function callLabel(call: Pick<SentMessage, 'number' | 'type'>): string {
+  return `call ${numberAndMethodOf(call)}`;
+}
+
+export function numberAndMethodOf({ number, type }: Pick<SentMessage, 'number' | 'type'>): string {
+  return type === null ? String(number) : `${number} (${type})`;
 }

@@ -131,6 +131,15 @@ export const ExplanationViewSchema = Closed({
       notes: Texts('remedies, and what else affects the wait'),
     }),
   ),
+  clauses: Type.Optional(
+    Described('parts of `text` that a view may show on lines of their own', {
+      wakes: Type.Optional(Text('what wakes a suspended task, and what else affects it')),
+      why: Type.Optional(Text('in place of `wakes`: where an actor stands')),
+      vote: Type.Optional(Text('the vote that a suspended task waits for')),
+      call: Type.Optional(Text('the call that an actor is in, and the remedies')),
+      warning: Type.Optional(Text('only if a cancelled task has not finished its cleanup')),
+    }),
+  ),
   cleanup: Type.Optional(
     Described('only if a cancellation would now run its cleanup', {
       lastTries: Count('steps between two tries that would get a last one'),

@@ -4,12 +4,15 @@
  */
 import { Type, type Static, type TInteger, type TProperties, type TSchema } from '../validation/schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../../domain/health/durability.ts';
-import { decisions,
+import {
+  decisions,
   electionCauses,
   memberStates,
   proposalStatuses,
   taskStatuses,
-  weightings, taskKinds } from '../../domain/base/statuses.ts';
+  weightings,
+  taskKinds,
+} from '../../domain/base/statuses.ts';
 import { withViewedOptions } from '../messages/task-options.ts';
 import { slotPools } from '../../domain/base/slots.ts';
 import { submitter } from '../messages/submitter.ts';

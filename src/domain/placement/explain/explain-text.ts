@@ -5,7 +5,7 @@ import { namesAndRest } from '../../../lib/name-list.ts';
 import { ranVersion } from '../../versions/task-versions.ts';
 import { assertNever } from '../../../lib/assert.ts';
 import { errorText, UNFINISHED_CLEANUP } from '../../base/error-text.ts';
-import type { AskedPeople, RunProgress, Wait } from './explanation.ts';
+import type { Clauses, AskedPeople, RunProgress, Wait } from './explanation.ts';
 import { emptiedFor } from '../../tasks/running-alone.ts';
 import { pauseOfTask } from '../../pauses/pauses.ts';
 import { currentAttempt, slotsBesideDaemons, type Task } from '../../base/state.ts';
@@ -19,7 +19,7 @@ import type { WorkflowState } from '../../workflows/workflow-state.ts';
 import { runningStepsText } from '../../workflows/running-steps-text.ts';
 import { triesOf } from '../../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../../workflows/names.ts';
-import { callLabel, currentCallOf } from '../../workflows/current-call.ts';
+import { currentCallOf, numberAndMethodOf } from '../../workflows/current-call.ts';
 import { isSourceTask } from '../../base/source.ts';
 import { moveReasons, progressTimeoutOf } from '../../base/daemon.ts';
 import { unprovenUpgradeOf } from '../../tasks/decide-daemons.ts';
@@ -41,6 +41,7 @@ import {
 import type { Facts } from './facts.ts';
 import { noteOf } from '../../workflows/stored-waits.ts';
 import { finishingText } from '../../tasks/unfinished.ts';
+import { given } from '../../base/fields.ts';
 
 export function explanationText(facts: Facts): string {
   return [situationText(facts), ...notesOn(facts)].join('; ');
@@ -50,6 +51,18 @@ export function explanationText(facts: Facts): string {
 export function waitIn(facts: Facts): Wait | undefined {
   const wait = wordedWaitIn(facts);
   return wait && { code: wait.code, cause: wait.cause, notes: [...wait.notes, ...notesOn(facts)] };
+}
+
+export function clausesIn(facts: Facts): Clauses | undefined {
+  const { task, proposal } = facts;
+  if (task.status === 'cancelled')
+    return cleanupErrorOf(task) === null ? undefined : { warning: explanationText(facts) };
+  if (isHeld(facts) || isDiverged(task)) return undefined;
+  const [wakes, call] = [isOverdue(facts) ? undefined : wakesText(facts), callText(facts)];
+  if ((wakes ?? call) === undefined) return undefined;
+  const line = [wakes ?? statusText(facts), expiryText(facts) ?? [], notesOn(facts)].flat().join('; ');
+  if (wakes === undefined) return given({ why: line, call });
+  return given({ wakes: line, call, vote: proposal === null ? undefined : approvalText(facts) });
 }
 
 function wordedWaitIn(facts: Facts): WordedWait | undefined {
@@ -108,10 +121,18 @@ function situationText(facts: Facts): string {
       return `${cause}, and its cleanupMs counts from the resume: it ${statusText(facts)}`;
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
-  const expiry = expiryOf(facts.state, facts.task);
-  if (expiry === null) return statusText(facts) + callText(facts);
-  const left = span(expiry - facts.now);
-  return `${statusText(facts)}; ${idleEndOf(facts.task) === null ? `it expires in ${left}` : `without a call, it ends in ${left} (idleMs), and its state goes`}`;
+  const call = callText(facts);
+  const rest = expiryText(facts) ?? (call === undefined ? undefined : `it has been in call ${call}`);
+  return rest === undefined ? statusText(facts) : `${statusText(facts)}; ${rest}`;
+}
+
+function expiryText({ state, task, now }: Facts): string | undefined {
+  const expiry = expiryOf(state, task);
+  if (expiry === null) return undefined;
+  const left = span(expiry - now);
+  return idleEndOf(task) === null
+    ? `it expires in ${left}`
+    : `without a call, it ends in ${left} (idleMs), and its state goes`;
 }
 
 function refusedText({ state, task }: Facts): string {
@@ -130,10 +151,10 @@ function heldText({ status, durable }: Task): string {
   return `is ${status.replace('_', ' ')}${noteText(durable)}${unread}: ${HELD}; to go on: conclave resume '*'`;
 }
 
-/** The clause for the call that an actor is in, or an empty string. */
-function callText({ task, run, now }: Facts): string {
+/** Completes "it has been in call …", if the task is an actor in a call. */
+function callText({ task, run, now }: Facts): string | undefined {
   const current = task.status === 'cancelling' ? null : currentCallOf(task);
-  if (current === null) return '';
+  if (current === null) return undefined;
   const { call, since, waiting } = current;
   const behind = waiting === 0 ? '' : `, with ${counted(waiting, 'call')} behind it`;
   const drop = `\`conclave retry ${task.spec.id} --skip --call ${call.number}\``;
@@ -142,7 +163,7 @@ function callText({ task, run, now }: Facts): string {
     task.status === 'running' && run !== null
       ? `if it hangs, first restart agent ${run.agent}, and the call goes on after its saved steps; if it can never end, `
       : '';
-  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and its changes to the state, although the effects of its steps stay`;
+  return `${numberAndMethodOf(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and its changes to the state, although the effects of its steps stay`;
 }
 
 function divergedText(facts: Facts): string {
@@ -207,8 +228,12 @@ function statusText(facts: Facts): string {
 }
 
 /** A cancelled task has no error of its own, so that of its cleanup is on its last attempt. */
+function cleanupErrorOf(task: Task): Task['error'] {
+  return task.durable?.cleanup === undefined ? null : (currentAttempt(task)?.error ?? null);
+}
+
 function cancelledText(task: Task): string {
-  const error = task.durable?.cleanup === undefined ? null : (currentAttempt(task)?.error ?? null);
+  const error = cleanupErrorOf(task);
   const text =
     error === null ? `was cancelled${triesText(task)}` : `${UNFINISHED_CLEANUP}: ${errorText(error)}`;
   if (task.unfinished === undefined) return text;
@@ -303,27 +328,36 @@ function suspensionWait(facts: Facts): WordedWait {
   if ((durable?.wake ?? null) === null || durable === undefined)
     return waitOf('delay', 'is delayed; it is ', `due in ${dueIn ?? '0 ms'}`);
   const note = noteText(durable);
-  if (until !== null && now - until >= OVERDUE_MS && facts.task.cold !== undefined)
+  if (until !== null && isOverdue(facts))
     return waitOf(
       'wake',
       `is suspended${note}: `,
       `its timer has been due for ${span(now - until)}${heldTimerText(facts)}`,
     );
-  const reasons = [
-    childrenText(durable),
-    messagesText(durable),
-    dueIn === null ? null : `in ${dueIn}`,
-  ].filter((each) => each !== null);
+  const reasons = wakesText(facts);
   const wakes =
-    reasons.length === 0
-      ? 'nothing will wake it, so it can only be cancelled'
-      : `it wakes ${reasons.join(', or ')}`;
+    reasons === undefined ? 'nothing will wake it, so it can only be cancelled' : `it wakes ${reasons}`;
   const unread =
     durable.sent === 0 || durable.call !== undefined
       ? ''
       : `; it has ${counted(durable.sent, 'unread message')}`;
   const vote = proposal === null ? '' : `; it ${approvalText(facts)}`;
   return waitOf('wake', `is suspended${note}: `, `${wakes}${unread}${vote}`);
+}
+
+function isOverdue({ task, until, now }: Facts): boolean {
+  return until !== null && now - until >= OVERDUE_MS && task.cold !== undefined;
+}
+
+/** Completes "it wakes …". */
+function wakesText({ task: { durable }, until, now }: Facts): string | undefined {
+  if (durable === undefined || durable.wake === null) return undefined;
+  const reasons = [
+    childrenText(durable),
+    messagesText(durable),
+    until === null ? null : `in ${span(until - now)}`,
+  ];
+  return reasons.filter((each) => each !== null).join(', or ') || undefined;
 }
 
 /** Only the leader knows which timers it holds back, but it has no other reason to leave one overdue. */

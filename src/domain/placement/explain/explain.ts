@@ -12,7 +12,7 @@ import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { canTake, lackOf } from '../eligibility/rules.ts';
 import { goesFirst } from '../order/ages.ts';
 import { awaitedVote } from './blockers.ts';
-import { explanationText, waitIn } from './explain-text.ts';
+import { clausesIn, explanationText, waitIn } from './explain-text.ts';
 import type { TextFacts } from './facts.ts';
 import type { Ahead, AskedPeople, BallotCounts, Explanation, Run, RunProgress } from './explanation.ts';
 import { judgeAgents, type AgentFacts, type Demand } from './verdicts.ts';
@@ -75,7 +75,7 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
   const all = { ...liveFacts, ...facts, ...demand, lack, verdicts, state };
   return {
     ...facts,
-    ...given({ wait: waitIn(all), cleanup: cleanupOf(state, task) }),
+    ...given({ wait: waitIn(all), clauses: clausesIn(all), cleanup: cleanupOf(state, task) }),
     text: explanationText(all),
   };
 }

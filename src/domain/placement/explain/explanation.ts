@@ -93,6 +93,19 @@ export interface Wait {
   readonly notes: readonly string[];
 }
 
+/** Parts of the text that a view shows on lines of their own. */
+export interface Clauses {
+  /** What wakes a suspended task, or else where an actor stands. Each ends with what else affects the task. */
+  readonly why?: string;
+  readonly wakes?: string;
+  /** The vote that a suspended task waits for. */
+  readonly vote?: string;
+  /** The call that an actor is in, and the remedies. */
+  readonly call?: string;
+  /** Only if a cancelled task has not finished its cleanup. */
+  readonly warning?: string;
+}
+
 export interface Explanation {
   readonly id: TaskId;
   readonly status: TaskStatus;
@@ -106,6 +119,7 @@ export interface Explanation {
   /** The first work that is tried again, in the task or in one that it waits for. */
   readonly failing?: Failing;
   readonly wait?: Wait;
+  readonly clauses?: Clauses;
   /** Only if a cancellation would now run the task's cleanup. */
   readonly cleanup?: { readonly lastTries: number };
   readonly proposal: BallotCounts | null;
