@@ -162,7 +162,7 @@ export const messages: readonly Mutant[] = [
   {
     breaks: 'an actor with a state expires',
     file: 'src/domain/tasks/expiry.ts',
-    find: "if (kindOf(task) === 'actor') return",
+    find: 'if (hasActorState(task)) return',
     replace: 'if (idleEndOf(task) !== null) return',
     tests: of('plain-actors/idle', 'does not apply to an actor that has a state, and warns once'),
   },
