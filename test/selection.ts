@@ -74,9 +74,12 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/previous/rolling-actors.test.ts',
     files: ['test/previous/'],
   },
-  'raising old stores to the lowest format': {
-    inCi: 'test/simulation/ledger/format-floor.test.ts',
-    files: ['test/migrations/floor.test.ts'],
+  'old stores, and raising them to the lowest format': {
+    inCi: 'test/migrations/histories.test.ts',
+    files: [
+      'test/migrations/floor.test.ts',
+      ...[3, 4, 5, 6, 7, 8].map((minor) => `test/migrations/store-0-${minor}.test.ts`),
+    ],
   },
   'limits and scale': {
     inCi: 'test/integration/oversized.test.ts',

@@ -108,7 +108,7 @@ export function answerOf(access: StreamAccess, outcome: ApiOutcome, what: string
 }
 
 export function isForbidden(outcome: ApiOutcome): boolean {
-  return outcome.kind !== 'answer' && whyNot(outcome).includes('may not publish');
+  return outcome.kind === 'noAnswer' && outcome.isRefused === true;
 }
 
 export function forbidden(reason: string): ConclaveError {

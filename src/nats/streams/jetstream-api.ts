@@ -24,7 +24,8 @@ export type ApiOutcome =
   | ApiFault
   /** Nothing serves the API: JetStream is disabled or still starting. */
   | { readonly kind: 'noResponders' }
-  | { readonly kind: 'noAnswer'; readonly reason: string };
+  /** `isRefused`: the broker has refused to forward the request. */
+  | { readonly kind: 'noAnswer'; readonly reason: string; readonly isRefused?: true };
 
 /** A healthy broker answers API calls in about a millisecond. */
 const apiTimeoutMs = 2_000;
@@ -73,7 +74,9 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
     case 'noResponders':
       return { kind: 'noResponders' };
     case 'timeout':
-      return { kind: 'noAnswer', reason: outcome.why ?? JETSTREAM_SILENT };
+      return outcome.why === undefined
+        ? { kind: 'noAnswer', reason: JETSTREAM_SILENT }
+        : { kind: 'noAnswer', reason: outcome.why, isRefused: true };
     case 'offline':
       return { kind: 'noAnswer', reason: 'not connected' };
     case 'reply': {

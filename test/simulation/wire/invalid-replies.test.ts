@@ -179,6 +179,7 @@ test.each(names)('a ballot that is answered with %s is sent again', async (name)
   const chart = new AgentChart();
   const ballots = new Ballots({
     chart,
+    clock,
     bus,
     rejections,
     subject: 'ballots',
