@@ -93,6 +93,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/limits/',
       'test/plain-actors/backlog.test.ts',
       'test/simulation/capacity/full-fleet.test.ts',
+      'test/simulation/capacity/overfilled-fleet.test.ts',
       'test/simulation/cold/cold-tasks.test.ts',
       'test/simulation/cold/plentiful-memory.test.ts',
       'test/simulation/cold/stored-logs.test.ts',
