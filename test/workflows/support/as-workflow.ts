@@ -1,28 +1,28 @@
-/** What the mode `workflow` adds to a generated program: the default retries, exact values, `now()` and `uuid()`. */
+/** What the mode `workflow` adds to a generated program: more retries, exact values, `now()` and `uuid()`. */
 import { isDeepStrictEqual } from 'node:util';
 import type { StepOptions, TaskContext } from '../../../src/index.ts';
 import { variesByAttempt } from './features.ts';
 import type { Step } from './programs.ts';
 import type { Run } from './run.ts';
 
-/** Of a step that is given only a backoff. */
-const DEFAULT_RETRIES = 5;
+/** The default tries have a test of their own: `differential-outages.test.ts`. */
+const MORE_RETRIES = 5;
 
-/** The steps with two retries get the default number. Those that would use up their tries still do. */
-export function withDefaultRetries<Part>(part: Part): Part {
+/** The steps with two retries get five. Those that would use up their tries still do. */
+export function withMoreRetries<Part>(part: Part): Part {
   if (typeof part !== 'object' || part === null) return part;
-  if (Array.isArray(part)) return part.map(withDefaultRetries) as Part;
+  if (Array.isArray(part)) return part.map(withMoreRetries) as Part;
   const step = part as Partial<Step>;
   if (step.kind !== 'step')
     return Object.fromEntries(
-      Object.entries(part).map(([key, each]) => [key, withDefaultRetries(each)]),
+      Object.entries(part).map(([key, each]) => [key, withMoreRetries(each)]),
     ) as Part;
   // The type's expected error would get none of them.
   if (step.retries !== 2 || step.errorClass === 'listed') return part;
   return {
     ...part,
-    retries: DEFAULT_RETRIES,
-    failingTries: step.failingTries! > 2 ? DEFAULT_RETRIES + 1 : step.failingTries,
+    retries: MORE_RETRIES,
+    failingTries: step.failingTries! > 2 ? MORE_RETRIES + 1 : step.failingTries,
   };
 }
 
@@ -31,9 +31,7 @@ export function leftToType(step: Step, options: StepOptions, { isInner }): StepO
   const { errors: _, retries, backoff, ...rest } = options;
   const isExempt = isInner || (step.errorClass === 'listed' && step.hasOutage !== true);
   if (retries === 0 && isExempt) return rest;
-  if (retries !== DEFAULT_RETRIES) return { ...rest, retries, backoff };
-  // The default tries have a test of their own: `differential-outages.test.ts`.
-  return { ...rest, backoff };
+  return { ...rest, retries, backoff };
 }
 
 export function exactValueOf(state: string) {

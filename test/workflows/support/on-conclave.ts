@@ -1,7 +1,7 @@
 /** Runs random workflows on a simulated fleet, with or without crashes, elections and deployments. */
 import type { Fleet } from '../../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
-import { withDefaultRetries } from './as-workflow.ts';
+import { withMoreRetries } from './as-workflow.ts';
 import { checkReplays } from './checks.ts';
 import { chooseFeatures, type Feature, type Mode } from './features.ts';
 import { ProgramGenerator } from './generate.ts';
@@ -52,7 +52,7 @@ export async function play(
       features: chooseFeatures(forFeatures, features),
     }).program(),
   ).map((program) => withStepOptions(program, forOptions, features));
-  const programs = mode === 'workflow' ? withDefaultRetries(generated) : generated;
+  const programs = mode === 'workflow' ? withMoreRetries(generated) : generated;
   const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, mode, () => world.now));
   const setting = { simulation, runs, hasFaults, isPadded };
   const ended = watchLedger(setting, PROGRAMS);

@@ -25,7 +25,10 @@ import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 const RETRIES_LEFT_MAX = 99;
 
 export type TryPause = Required<Pick<TryRecord, 'until'>> &
-  Pick<TryRecord, 'retriesLeft' | 'isFixed' | 'isAsked'>;
+  Pick<TryRecord, 'retriesLeft' | 'isFixed' | 'isAsked'> & {
+    /** The try does not count, so the next one has its number. Not stored. */
+    readonly isExcused?: true;
+  };
 
 /** A step that gets no further try. Without a finality, an outer step or the task may run it again. */
 interface LastTry {
@@ -127,10 +130,7 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
   return { until, retriesLeft, ...((backoff !== undefined || isOfLibrary) && { isFixed: true }) };
 }
 
-/** The try is not counted. The next one is left to another agent, except in an inner step, which cannot end its attempt. */
-function afterFailureWhileLeaving({ journal: { attempt }, operation, number }: ThrownTry): TryPause {
-  operation.tryCount = { ...operation.tryCount, uncounted: (operation.tryCount?.uncounted ?? 0) + 1 };
-  if (operation.scope === null) return { until: attempt.now() };
-  const pause = { failures: number, baseMs: FIRST_PAUSE_MS, maxMs: PATIENT_PAUSE_MS_MAX };
-  return { until: attempt.now() + backoffMs({ ...pause, randomness: attempt.randomness() }) };
+/** The next try is left to another agent, except in an inner step, which cannot end its attempt. */
+function afterFailureWhileLeaving({ journal: { attempt }, operation }: ThrownTry): TryPause {
+  return { until: attempt.now() + (operation.scope === null ? 0 : FIRST_PAUSE_MS), isExcused: true };
 }
