@@ -100,7 +100,7 @@ function stepsText(task: TaskView, workflow: Workflow, now: number): Printable[]
 function triesText({ id, saved }: Workflow, now: number): Printable[] {
   // A stored failure repeats the errors in the record of its step's tries.
   const all = saved.flatMap(({ name, kind, errors = [] }) =>
-    kind === 'failure' ? [] : errors.map((each) => ({ name, ...each })),
+    kind === 'failure' ? [] : errors.map((each) => ({ ...each, name })),
   );
   if (all.length === 0) return [];
   const rows = all
