@@ -15,7 +15,7 @@ import { namesAndRest, countsByType } from '../../lib/name-list.ts';
 import { actorLabelOf, onTask, taskArgument } from '../input/task-argument.ts';
 import { counted } from '../../lib/counted.ts';
 import { callLabel } from '../../domain/workflows/current-call.ts';
-import { finishingText } from '../../domain/tasks/unfinished.ts';
+import { finishingText } from '../../domain/tasks/finishing-text.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;

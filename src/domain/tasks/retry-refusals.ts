@@ -15,7 +15,8 @@ import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED, type AskAgain } from
 import type { DespiteHook } from './hook-retries.ts';
 import { hasActorState } from '../base/task-kind.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
-import { finishingText, obstacleToFinishing } from './unfinished.ts';
+import { obstacleToFinishing } from './unfinished.ts';
+import { finishingText } from './finishing-text.ts';
 
 export interface RetryRequest extends Omit<Discards, 'dropped' | 'finishes'>, AskAgain, DespiteHook {
   /** Continues a cancelled run that is unfinished. */

@@ -1,5 +1,4 @@
 /** Cancelled runs that have left work undone. An operator finishes such a run with a retry, or dismisses it with a forced cancellation. */
-import { namesAndRest } from '../../lib/name-list.ts';
 import type { Blame, TaskError, Unfinished } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { FleetState, Task } from '../base/state.ts';
@@ -31,11 +30,4 @@ export function obstacleToFinishing(state: FleetState, task: Task): string | nul
   return lacksItsName(state, task)
     ? `task ${spec.id} no longer has its name, which went to another task; finish its work by hand, and cancel it with force`
     : null;
-}
-
-/** Completes "finishing the run …". */
-export function finishingText({ steps }: Unfinished): string {
-  return steps.length === 0
-    ? 'continues its cleanup'
-    : `runs ${namesAndRest(steps)}, and the steps that follow`;
 }

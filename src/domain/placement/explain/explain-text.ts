@@ -40,7 +40,7 @@ import {
 } from './waits.ts';
 import type { Facts } from './facts.ts';
 import { noteOf } from '../../workflows/stored-waits.ts';
-import { finishingText } from '../../tasks/unfinished.ts';
+import { finishingText } from '../../tasks/finishing-text.ts';
 import { given } from '../../base/fields.ts';
 
 export function explanationText(facts: Facts): string {
