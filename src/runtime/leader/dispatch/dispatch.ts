@@ -83,7 +83,9 @@ export class Dispatch {
       this.flush();
     };
     this.#failedVoters = new FailedVoters(options.state, options.clock, askAgain);
-    this.#silentVoters = new SilentVoters(options.state, options.clock, askAgain);
+    this.#silentVoters = new SilentVoters(options.state, options.clock, (agent, id) => {
+      if (!this.#failedVoters.isBackingOff(agent, id)) askAgain(agent, id);
+    });
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);

@@ -33,6 +33,11 @@ export class FailedVoters {
     pause.set(pauseAfterErrors(errors), () => this.#ask(agent as AgentId, id));
   }
 
+  /** Whether the agent waits out the backoff after an error. */
+  isBackingOff(agent: AgentId, id: ProposalId): boolean {
+    return this.#pauses.get(id)?.get(agent)?.isSet === true;
+  }
+
   close(id: ProposalId): void {
     for (const pause of this.#pauses.get(id)?.values() ?? []) pause.clear();
     this.#pauses.delete(id);
