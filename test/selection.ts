@@ -78,7 +78,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/migrations/histories.test.ts',
     files: [
       'test/migrations/floor.test.ts',
-      ...[3, 4, 5, 6, 7, 8].map((minor) => `test/migrations/store-0-${minor}.test.ts`),
+      ...[3, 4, 5, 6, 7, 8, 9].map((minor) => `test/migrations/store-0-${minor}.test.ts`),
     ],
   },
   'limits and scale': {
