@@ -270,3 +270,36 @@ def test_a_group_keeps_the_members_that_fit(warned):
 def test_bytes_never_make_an_error_too_long_for_a_parent():
     error = having(**{f"text{number}": "x" * 8000 for number in range(8)}, body=b"x" * 8000)
     assert len(encode(stored_error(error))) <= 65_536 and again(error).body
+
+
+LAZY_MODULES = {
+    "lazy_billing/__init__": "lazy from ._errors import Declined",
+    "lazy_billing/_errors": "class Declined(Exception): ...",
+    "lazy_facade": "from lazy_billing._errors import Declined",
+}
+
+
+@pytest.mark.parametrize(
+    ("statement", "name"),
+    [
+        ("lazy from lazy_billing._errors import Declined as Refused", "Refused"),
+        ("lazy from lazy_billing import Declined", "Declined"),
+        ("lazy from lazy_facade import Declined", "Declined"),
+        ("lazy import lazy_billing", "lazy_billing.Declined"),
+        ("import lazy_billing", "lazy_billing.Declined"),
+    ],
+)
+def test_a_lazily_imported_class_counts_as_imported(tmp_path, monkeypatch, statement, name):
+    (tmp_path / "lazy_billing").mkdir()
+    for path, source in LAZY_MODULES.items():
+        (tmp_path / f"{path}.py").write_text(source)
+    monkeypatch.syspath_prepend(tmp_path)
+    stored = stored_error(type("Declined", (Exception,), {"__module__": "lazy_billing._errors"})())
+    program = {}
+    try:
+        exec(f"{statement}\nlazy import this\ndef is_declined(error): return isinstance(error, {name})", program)
+        assert program["is_declined"](restored_error(stored)) and "this" not in sys.modules
+    finally:
+        for module in [each for each in sys.modules if each.startswith("lazy_")]:
+            del sys.modules[module]
+        sys.lazy_modules.difference_update([each for each in sys.lazy_modules if each.startswith(("lazy_", "this"))])

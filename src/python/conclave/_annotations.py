@@ -52,7 +52,8 @@ def annotation_of(function: Callable[..., Any], name: str) -> Any:
         if annotation is None or inspect.isclass(annotation):
             return annotation
         return _evaluated(annotation, target, has_metadata=True)
-    except NameError as error:
+    except Exception as error:
+        # Also a submodule that is not imported, or a class that is generic only in its stubs.
         problem = f"has an annotation that cannot be resolved ({error}): define that type in its module"
         raise invalid(getattr(target, "__name__", "function"), problem) from error
 

@@ -1,12 +1,11 @@
 """
 The attributes of errors that plain JSON would change. They have no annotation, so each says what it is: a value is
-either a scalar, or a list of its kind and its data. No module is imported to read one.
+either a scalar, or a list of its kind and its data.
 """
 
 import base64
 import enum
 import json
-import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
@@ -16,21 +15,13 @@ from uuid import UUID
 from zoneinfo import ZoneInfo
 
 from ._annotations import is_numpy_scalar
+from ._imports import imported
 from ._mark_reader import in_zone
 from ._responses import CONFIDENTIAL, Headers, Response, is_response, stored_headers, stored_response
 from ._shapes import path_of
 
 _DEPTH_MAX = 8
 _COLLECTIONS = (list, tuple, set, frozenset)
-
-
-def imported(path: str) -> Any:
-    """What this process has under `module:name`, or None."""
-    module, _, name = path.partition(":")
-    found: Any = sys.modules.get(module)
-    for part in name.split("."):
-        found = getattr(found, "__dict__", {}).get(part)
-    return found
 
 
 @dataclass

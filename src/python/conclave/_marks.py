@@ -33,6 +33,9 @@ class Marks(TypedDict, total=False):
     #: With `parts`, the names of the fields that the JSON may lack. With `value`, the value if it is not plain JSON.
     absent: list[str]
     tagged: Any
+    #: The class of a step's result that was stored without its annotation, and whether it had no JSON form.
+    unresolved: str
+    omitted: bool
     parts: dict[str, Marks]
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any, Protocol, TypedDict, Unpack, overload
 
-from ._annotations import annotation_of, name_of
+from ._annotations import name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
@@ -26,7 +26,7 @@ from ._stored_errors import cut
 from ._submitter import Submitter, submitter_in
 from ._tries import Tries
 from ._typed import Typed
-from ._values import Json, codec_for, encode, plain
+from ._values import Json, codec_for, encode, plain, result_codec
 from ._wire import Assignment, Completed
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields
@@ -287,14 +287,12 @@ class Context:
         if not callable(function):
             raise invalid("function", 'must be the function itself, as in ctx.step("pay", pay, order)')
         tries = tries_with(self._handler.tries, options)
-        returns = options["returns"] if "returns" in options else annotation_of(function, "return")
+        field = f"the result of step {name}"
         try:
-            codec = codec_for(returns, f"the result of step {name}")
+            codec = codec_for(options["returns"], field) if "returns" in options else result_codec(function, field)
         except ConclaveError:
             # A handler that catches every error would take this for a failure of the function.
-            warn_once(
-                name_of(function), "result", f"has the type {returns!r}, which cannot be stored, so its step never runs"
-            )
+            warn_once(name_of(function), "result", "has a type that cannot be stored, so its step never runs")
             raise
         step = Step(_checked_name(name), self._handler, function, arguments, codec, tries)
         return await self._perform(step, options.get("cancellable", True))
