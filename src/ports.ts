@@ -264,7 +264,10 @@ interface FoundValueStream extends StreamFacts {
 }
 
 /** A misconfigured stream is `unavailable`, with the reason. */
-export type ValueStreamInfo = FoundValueStream | { readonly kind: 'missing' } | Unavailable;
+export type ValueStreamInfo =
+  | FoundValueStream
+  | { readonly kind: 'missing' }
+  | (Unavailable & { readonly isForbidden?: true });
 
 export type ValueCreateOutcome =
   /** The stream that exists now. If it existed before, it has its own id. */

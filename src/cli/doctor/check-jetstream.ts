@@ -1,6 +1,5 @@
 /** Checks that JetStream is available, and the state of the fleet's streams. */
 import { LEDGER_MISSING_REMEDY } from '../../domain/health/ledger-fault-text.ts';
-import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { lacksOf, missingReplicas } from '../../domain/health/replicas.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
@@ -46,8 +45,7 @@ function apiOf(domain: string | undefined): string {
 /** If a config reload disabled JetStream, API requests get no reply, but the server's INFO shows it. */
 function isOff({ account, ports }: Pick<Diagnostics, 'account' | 'ports'>): boolean {
   if (account.kind === 'fault') return account.fault === 'noJetStream';
-  if (account.kind === 'noAnswer')
-    return account.reason === JETSTREAM_SILENT && ports.serverInfo?.jetstream !== true;
+  if (account.kind === 'noAnswer') return account.isSilent === true && ports.serverInfo?.jetstream !== true;
   return account.kind === 'noResponders';
 }
 

@@ -3,6 +3,7 @@ import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { damageRemedy } from '../../domain/values/damage-text.ts';
 import { lackOfCapacity, neededBytesOf } from '../../domain/values/stream-capacity.ts';
+import { isForbiddenIn } from '../../migrations/leader-texts.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
@@ -23,8 +24,8 @@ export async function checkValues(
   latestState: () => Promise<FleetState>,
 ): Promise<Finding[]> {
   const name = diagnostics.subjects.valueStream;
-  const { obstacle, damage } = await probeLeader(diagnostics);
-  if (obstacle !== undefined && /permission|forbid|may not/i.test(obstacle))
+  const { obstacle, isForbidden, damage } = await probeLeader(diagnostics);
+  if (obstacle !== undefined && (isForbidden ?? isForbiddenIn(obstacle)))
     return [
       (state.valueStream === null ? warning : error)(
         check,

@@ -101,6 +101,8 @@ export interface Problem {
   readonly fields?: readonly FieldProblem[];
   /** Although the code is retryable, a retry within the time of one call cannot succeed. */
   readonly isLasting?: boolean;
+  /** What stands in the way: for `ID_TAKEN` the incarnation that holds the id, and for a broker's `FORBIDDEN` the subject. */
+  readonly obstacle?: string;
 }
 
 export function problem(code: ErrorCode, message: string, fields?: readonly FieldProblem[]): Problem {
@@ -138,8 +140,21 @@ export function isAbout(error: unknown, code: ErrorCode, field: string): boolean
   );
 }
 
+const obstacles = new WeakMap<object, string>();
+
 export function errorOf(what: Problem): ConclaveError {
-  return new ConclaveError(what.code, what.message, what.fields === undefined ? {} : { fields: what.fields });
+  const error = new ConclaveError(
+    what.code,
+    what.message,
+    what.fields === undefined ? {} : { fields: what.fields },
+  );
+  if (what.obstacle !== undefined) obstacles.set(error, what.obstacle);
+  return error;
+}
+
+/** The `obstacle` of the problem from which `errorOf` made this error. */
+export function obstacleOf(error: unknown): string | undefined {
+  return error instanceof ConclaveError ? obstacles.get(error) : undefined;
 }
 
 /** Adds the fleet's name to the message of a `NOT_FOUND`, since what is missing is often in another fleet. Other problems stay as they are. */

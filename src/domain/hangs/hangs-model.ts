@@ -39,9 +39,6 @@ export interface HangState {
   readonly hangs: Map<string, Hang>;
 }
 
-/** The reason with which the handler of an abandoned attempt is aborted. */
-export const ABANDONED = 'an operator has abandoned the attempt';
-
 export function hangKey({ id, attempt }: OfAttempt): string {
   return `${id}/${attempt}`;
 }

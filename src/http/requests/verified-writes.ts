@@ -2,7 +2,7 @@
  * Sends a request on the subject from which the leader takes the caller's name as verified. If the broker refuses that subject, the fleet
  * still gets the request, with a name that is not verified.
  */
-import { problemOf } from '../../domain/base/errors.ts';
+import { obstacleOf } from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 
@@ -24,8 +24,7 @@ export function verifierOf({ clock, log, subject }: VerifierParts): Verifier {
     try {
       return await send(true);
     } catch (error) {
-      const { code, message } = problemOf(error);
-      if (code !== 'FORBIDDEN' || !message.includes(subject)) throw error;
+      if (obstacleOf(error) !== subject) throw error;
       refusedUntil = clock.now() + REFUSED_MS;
       log.warn(
         { subject },

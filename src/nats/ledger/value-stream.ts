@@ -95,6 +95,8 @@ export class NatsValueStream implements ValueStream {
   }
 
   #found(outcome: ApiOutcome): Exclude<ValueStreamInfo, { kind: 'missing' }> {
+    if (outcome.kind === 'noAnswer' && outcome.isRefused === true)
+      return { kind: 'unavailable', reason: outcome.reason, isForbidden: true };
     const bounds = boundsOf(outcome);
     if (bounds.kind === 'unavailable') return { kind: 'unavailable', reason: bounds.reason };
     const config = outcome.kind === 'answer' ? objectAt(outcome.body, 'config') : {};

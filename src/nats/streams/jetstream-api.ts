@@ -24,8 +24,13 @@ export type ApiOutcome =
   | ApiFault
   /** Nothing serves the API: JetStream is disabled or still starting. */
   | { readonly kind: 'noResponders' }
-  /** `isRefused`: the broker has refused to forward the request. */
-  | { readonly kind: 'noAnswer'; readonly reason: string; readonly isRefused?: true };
+  /** `isRefused`: the broker has refused to forward the request. `isSilent`: it was sent, and timed out. */
+  | {
+      readonly kind: 'noAnswer';
+      readonly reason: string;
+      readonly isRefused?: true;
+      readonly isSilent?: true;
+    };
 
 /** A healthy broker answers API calls in about a millisecond. */
 const apiTimeoutMs = 2_000;
@@ -75,7 +80,7 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
       return { kind: 'noResponders' };
     case 'timeout':
       return outcome.why === undefined
-        ? { kind: 'noAnswer', reason: JETSTREAM_SILENT }
+        ? { kind: 'noAnswer', reason: JETSTREAM_SILENT, isSilent: true }
         : { kind: 'noAnswer', reason: outcome.why, isRefused: true };
     case 'offline':
       return { kind: 'noAnswer', reason: 'not connected' };

@@ -3,8 +3,9 @@
  * replaces the old one, which leaves gracefully (finishing or handing back its tasks) and ends with `REPLACED`. Agents of other
  * processes are never affected.
  */
-import { ConclaveError, problem, type Problem } from '../../domain/base/errors.ts';
+import { ConclaveError, obstacleOf, problem, type Problem } from '../../domain/base/errors.ts';
 import { processWide } from '../../lib/process-wide.ts';
+import { holderIn } from '../../migrations/leader-texts.ts';
 
 interface LocalAgent {
   /** May be a getter, since an agent can take a new incarnation. */
@@ -45,8 +46,8 @@ export class Takeover {
    */
   async freesCapacity(error: unknown): Promise<boolean> {
     if (!(error instanceof ConclaveError) || error.code !== 'ID_TAKEN') return false;
-    // The refusal names the incarnation that holds the id (docs/reference/errors.md).
-    const holder = [...this.#locals.running].find(({ incarnation }) => error.message.includes(incarnation));
+    const held = obstacleOf(error) ?? holderIn(error.message);
+    const holder = [...this.#locals.running].find(({ incarnation }) => incarnation === held);
     if (holder === undefined) return false;
     const why = problem('REPLACED', 'replaced by a newer agent with the same id in this process');
     if (holder.turn > this.#turn) throw new ConclaveError(why.code, why.message);

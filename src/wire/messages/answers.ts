@@ -12,6 +12,8 @@ export const ProblemSchema = Type.Object({
   fields: Type.Optional(Type.Array(Type.Object({ field: Type.String(), message: Type.String() }))),
   /** Although the code is retryable, waiting does not help. */
   isLasting: Type.Optional(Type.Boolean()),
+  /** For `ID_TAKEN`: the incarnation that holds the id. */
+  obstacle: Type.Optional(Type.String()),
 });
 
 export const JoinReplySchema = Type.Object({

@@ -71,6 +71,8 @@ export type ValuePart = Static<typeof ValuePartSchema>;
  */
 export const ProbeReplySchema = Type.Object({
   obstacle: Type.Optional(Type.String()),
+  /** Beside `obstacle`: whether it is a missing permission. */
+  isForbidden: Type.Optional(Type.Boolean()),
   damage: Type.Optional(Type.Object({ text: Type.String(), remedy: Type.String() })),
 });
 export type ProbeReply = Static<typeof ProbeReplySchema>;

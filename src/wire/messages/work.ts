@@ -134,10 +134,18 @@ export const ReportSchema = Closed({
 });
 export type ReportMessage = Shown<typeof ReportSchema>;
 
-/** The reason of an abort that a cancellation has caused. */
-export const CANCELLED = 'cancelled';
-/** The reason of an abort that neither a cancellation nor a time limit has caused. */
-export const NOT_ASSIGNED = 'not assigned to this agent any more';
+/** `abandoned`: nothing is to wait for the handler. `unassigned`: the task has another attempt, or none. `other` includes time limits. */
+const abortCauses = ['cancelled', 'unassigned', 'abandoned', 'other'] as const;
+export type AbortCause = (typeof abortCauses)[number];
+
+/** Why a handler is stopped. An agent decides by `cause`, and passes `reason` on to the handler. */
+export interface Abort {
+  readonly cause: AbortCause;
+  readonly reason: string;
+}
+
+export const CANCELLED: Abort = { cause: 'cancelled', reason: 'cancelled' };
+export const NOT_ASSIGNED: Abort = { cause: 'unassigned', reason: 'not assigned to this agent any more' };
 
 /** The next attempt of a resident instance: what differs from its previous assignment. See `residents.ts`. */
 const ResumptionSchema = Type.Object({
@@ -265,7 +273,14 @@ export const InboxSchema = Type.Union([
     resume: Type.Optional(Type.Array(ResumptionSchema)),
     messages: Type.Optional(Type.Array(MessageSchema)),
     /** Handlers to stop: cancelled, timed out, or no longer assigned to this agent. One that runs may go on for `graceMs`. */
-    abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255), graceMs: Type.Optional(Count) })),
+    abort: Type.Array(
+      Type.Object({
+        ...ofAttempt,
+        cause: Type.Optional(Type.Enum([...abortCauses])),
+        reason: Text(255),
+        graceMs: Type.Optional(Count),
+      }),
+    ),
     /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`, or whose type announces it. */
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
     /** Running attempts that have new messages to fetch. */

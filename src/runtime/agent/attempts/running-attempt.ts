@@ -3,7 +3,7 @@ import { attemptKey } from '../../../domain/base/state.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Cancellation, WorkflowInput } from '../../../wire/messages/workflows.ts';
-import { CANCELLED, type Assignment, type WorkMessage } from '../../../wire/messages/work.ts';
+import type { Abort, Assignment, WorkMessage } from '../../../wire/messages/work.ts';
 import type { Progress } from '../../heartbeats/progress.ts';
 import type { TimerHandle } from '../../../ports.ts';
 import type { WorkflowAttempt, Interruption, Listener } from '../workflows/workflow-attempt.ts';
@@ -113,13 +113,13 @@ export function hasStoppedHandler({ isSignalTaken, isSignalCancelled }: RunningA
   return isSignalTaken === true && isSignalCancelled === true;
 }
 
-export function stop(running: RunningAttempt, why: string, isVisible: boolean): void {
+export function stop(running: RunningAttempt, why: Abort, isVisible: boolean): void {
   const { reason } = (running.interruption ??= {
-    reason: new Error(why),
+    reason: new Error(why.reason),
     isVisible,
-    isCancellation: why === CANCELLED,
+    isCancellation: why.cause === 'cancelled',
   });
-  if (why === CANCELLED) running.isSignalCancelled = true;
+  if (why.cause === 'cancelled') running.isSignalCancelled = true;
   (running.abort ??= new AbortController()).abort(reason);
   running.durable?.supervisor?.aborted(reason);
 }

@@ -14,6 +14,7 @@ import { contentTypes, encode, type Format } from '../../../wire/encoding/codec.
 import {
   CANCELLED,
   NOT_ASSIGNED,
+  type Abort,
   type InboxMessage,
   type InboxReply,
   type WorkMessage,
@@ -26,12 +27,10 @@ import { ActorOrder } from './actor-order.ts';
 import { MailWatch } from './mail-watch.ts';
 import { RequestWindow } from '../../messaging/request-window.ts';
 import { Timeout } from '../../messaging/timeout.ts';
-import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
-import { ABANDONED } from '../../../domain/hangs/hangs-model.ts';
+import { ABANDONED, DROPPED, moved, NO_PROGRESS, OVER, TOO_LONG } from './aborts.ts';
 import { EVERYTHING } from '../../../domain/limits/scopes.ts';
 import { voteKey } from '../../../wire/messages/votes.ts';
 import { Seating } from './seating.ts';
-import { moveReasons } from '../../../domain/base/daemon.ts';
 import { FailedVoters } from './failed-voters.ts';
 import { awaitedVoters, SilentVoters } from './silent-voters.ts';
 
@@ -112,7 +111,7 @@ export class Dispatch {
         this.#abortCurrent(event.id, CANCELLED);
         break;
       case 'task.moving':
-        this.#abortAttempt(event.id, event.attempt, moveReasons[event.cause]);
+        this.#abortAttempt(event.id, event.attempt, moved(event.cause));
         break;
       case 'task.messaged':
         if (event.messageType === ACTOR_MESSAGE) this.#tellListener(event.id);
@@ -132,7 +131,7 @@ export class Dispatch {
         break;
       case 'task.callDropped':
         // If this message is lost with its leader, the agent's next heartbeat leads to the same abort.
-        this.#abortAttempt(event.id, event.stopped, CALL_DROPPED);
+        this.#abortAttempt(event.id, event.stopped, DROPPED);
         break;
       case 'hang.abandoned':
         this.#abortAttempt(event.id, event.attempt, ABANDONED);
@@ -173,8 +172,8 @@ export class Dispatch {
   }
 
   /** Tells the agent to stop this attempt's handler. */
-  abort(agent: AgentId, attempt: { readonly id: string; readonly attempt: number }, reason: string): void {
-    this.#box(agent).abort.set(attemptKey(attempt.id, attempt.attempt), reason);
+  abort(agent: AgentId, attempt: { readonly id: string; readonly attempt: number }, why: Abort): void {
+    this.#box(agent).abort.set(attemptKey(attempt.id, attempt.attempt), why);
   }
 
   /** Tells an incarnation that it is not a member and must rejoin. Not retried: its next heartbeat triggers this again. */
@@ -253,13 +252,13 @@ export class Dispatch {
       const task = this.#options.state.tasks.get(id);
       if (task !== undefined && mayBeUndelivered(this.#options.state, task))
         this.#box(member.id).assign.set(id, task.attempt);
-      if (task?.daemon?.move !== undefined) this.#abortCurrent(id, moveReasons[task.daemon.move.cause]);
+      if (task?.daemon?.move !== undefined) this.#abortCurrent(id, moved(task.daemon.move.cause));
       if (task?.status === 'cancelling') this.#abortCurrent(id, CANCELLED);
       this.#tellCleanup(id);
       this.#actorOrder.note(id);
       if ((task?.durable?.sent ?? 0) > 0) this.#tellListener(id);
     }
-    for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
+    for (const key of member.lingering) this.#box(member.id).abort.set(key, OVER);
   }
 
   /** Call only when the start of the task's cleanup, if there is one, is committed. */
@@ -288,13 +287,13 @@ export class Dispatch {
       this.#box(id).abort.set(key, NOT_ASSIGNED);
   }
 
-  #abortCurrent(id: TaskId, reason: string): void {
+  #abortCurrent(id: TaskId, why: Abort): void {
     const task = this.#options.state.tasks.get(id);
     const attempt = task === undefined ? undefined : currentAttempt(task);
     if (attempt === undefined) return;
     const lingering = this.#options.state.members.get(attempt.agent)?.lingering;
     if (attempt.end === null || lingering?.has(attemptKey(id, attempt.attempt)) === true)
-      this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
+      this.abort(attempt.agent, { id, attempt: attempt.attempt }, why);
   }
 
   /** Aborts the attempt that the event ended. The state may already hold a later attempt, or have dropped the task. */
@@ -302,13 +301,13 @@ export class Dispatch {
     const task = this.#options.state.tasks.get(id);
     if (task === undefined) this.#abortLingering(id);
     const attempt = task?.attempts.findLast((each) => each.end === end);
-    const reason = task?.daemon === undefined ? 'ran too long' : 'reported no progress';
-    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
+    const why = task?.daemon === undefined ? TOO_LONG : NO_PROGRESS;
+    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, why);
   }
 
-  #abortAttempt(id: TaskId, number: number | undefined, reason: string): void {
+  #abortAttempt(id: TaskId, number: number | undefined, why: Abort): void {
     const attempt = this.#options.state.tasks.get(id)?.attempts.findLast((each) => each.attempt === number);
-    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
+    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, why);
   }
 
   #askForVotes(id: ProposalId): void {
@@ -341,7 +340,7 @@ export class Dispatch {
   #abortLingering(id: TaskId): void {
     for (const member of this.#options.state.members.values()) {
       for (const key of member.lingering) {
-        if (key.startsWith(`${id}/`)) this.#box(member.id).abort.set(key, 'ran too long');
+        if (key.startsWith(`${id}/`)) this.#box(member.id).abort.set(key, TOO_LONG);
       }
     }
   }

@@ -22,7 +22,7 @@ import { NOT_ASSIGNED } from '../../../wire/messages/work.ts';
 import type { Committer } from '../committer.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
-import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
+import { DROPPED } from './aborts.ts';
 
 /** What these functions need of the leader. */
 export interface Reconciler {
@@ -105,7 +105,7 @@ function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHear
     for (const each of strangers) {
       if (isHolder(leader.state, member, each.id as TaskId, each.attempt)) continue;
       const droppedIn = leader.state.tasks.peek(each.id as TaskId)?.durable?.droppedIn ?? 0;
-      leader.dispatch.abort(member.id, each, each.attempt <= droppedIn ? CALL_DROPPED : NOT_ASSIGNED);
+      leader.dispatch.abort(member.id, each, each.attempt <= droppedIn ? DROPPED : NOT_ASSIGNED);
     }
     leader.dispatch.flush();
   });

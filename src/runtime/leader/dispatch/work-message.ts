@@ -145,7 +145,7 @@ function compose(
     return mustWait(task) || !hasTurn(task) ? 'later' : assignment;
   });
   const abort = [...box.abort]
-    .map(([key, reason]) => ({ ...partsOfKey(key), reason }))
+    .map(([key, why]) => ({ ...partsOfKey(key), ...why }))
     .filter((each) => !isBusy(each.id))
     .slice(0, itemsMax)
     .map((each) => (hasGrace(state, each.id, each.attempt) ? { ...each, graceMs: CANCEL_GRACE_MS } : each));

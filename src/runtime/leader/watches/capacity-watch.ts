@@ -11,6 +11,7 @@ import type { WorkMessage } from '../../../wire/messages/work.ts';
 import type { LeaderOptions } from '../options.ts';
 import type { Reconciler } from '../dispatch/reconcile.ts';
 import type { Uploads } from '../values/uploads.ts';
+import { TASK_ENDED } from '../dispatch/aborts.ts';
 
 type CallingLeader = Reconciler & {
   readonly options: LeaderOptions;
@@ -64,7 +65,7 @@ export class CapacityWatch {
     const task = this.#leader.state.tasks.get(event.id);
     const last = task !== undefined && lastCapacityWaitOf(task) === 'held' ? currentAttempt(task) : undefined;
     if (last !== undefined)
-      this.#leader.dispatch.abort(last.agent, { id: event.id, attempt: last.attempt }, 'its task has ended');
+      this.#leader.dispatch.abort(last.agent, { id: event.id, attempt: last.attempt }, TASK_ENDED);
   }
 
   /** Not resent: the queue asks again. */
