@@ -1,5 +1,6 @@
 /** What a cancellation does to a step, by the worst class of its failed tries. */
 import { expect, test } from 'vitest';
+import { defineTask } from '../../src/index.ts';
 import { errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
 
 /** Begins an order whose shipment throws these errors in turn, and the last one until `recover` is called. */
@@ -92,3 +93,37 @@ test('the signal of a try that seeks the outcome is not aborted after the grace'
   const task = await s.begin((_, { step }) => step('ship', ship, { backoff: { firstMs: HOUR } }));
   expect(await s.cancel(task, 2 * MINUTE)).toBe('completed');
 });
+
+test.for([
+  ['timeout refused', MINUTE, { steps: ['ship'], needsAttention: true }],
+  ['timeout', SECOND, { steps: ['ship'], needsAttention: true }],
+  ['refused', MINUTE, undefined],
+  ['refused', SECOND, undefined],
+])(
+  'a plain child with the errors %s, cancelled after %i ms, leaves its parent: %o',
+  async ([kinds, forMs, left]) => {
+    const s = await shop();
+    const thrown = kinds.split(' ');
+    const ship = defineTask('ship');
+    const child = ship.handle(async ({ attempt }) => {
+      await s.slow(3 * SECOND);
+      throw errors[thrown[attempt - 1] ?? thrown.at(-1)]();
+    });
+    const handler = async (_, { step, call }) => {
+      await step('charge', s.act('charge'));
+      try {
+        await call('ship', { type: 'ship' });
+      } catch (error) {
+        await step('refund', s.act('refund'));
+        throw error;
+      }
+    };
+    const task = await s.begin(handler, { forMs, others: [child] });
+    expect(await s.cancel(task)).toBe('cancelled refund');
+    expect((await s.fleet.task(task.id)).unfinished).toEqual(left);
+    if (left === undefined) return;
+    await s.fleet.retry(task.id, { finish: true });
+    await s.sim.pass(MINUTE);
+    expect([(await s.fleet.task(task.id)).unfinished, s.effects]).toEqual([undefined, ['charge', 'refund']]);
+  },
+);

@@ -3,6 +3,16 @@ import { of, type Mutant } from './mutant.ts';
 
 export const cancellation: readonly Mutant[] = [
   {
+    breaks: 'a cancellation hides a child whose outcome is unknown',
+    file: 'src/domain/workflows/doubtful-children.ts',
+    find: ' || task.attempts.some(hasUnknownOutcome)',
+    replace: '',
+    tests: of(
+      'cancellation/failed-tries',
+      'a plain child with the errors %s, cancelled after %i ms, leaves its parent: %o',
+    ),
+  },
+  {
     breaks: 'a submit returns the task that is being cancelled',
     file: 'src/domain/tasks/decide-names.ts',
     find: 'if (!isLeaving(state, holder)) return holder;',

@@ -140,6 +140,8 @@ export interface Blame {
   readonly isCleanup?: true;
   /** The default tries of the task, of a step or of a child have run out, so the error is no answer. */
   readonly isExhausted?: true;
+  /** Only of a plain child: the error leaves open whether it has had its side effect. */
+  readonly isInDoubt?: true;
   /** Only in the report that ends a cleanup. It is stored with the task, and not with the attempt. */
   readonly unfinished?: Unfinished;
 }
@@ -323,6 +325,8 @@ interface EventFields extends FeatureEventFields {
       /** The step that threw `error`. */
       readonly blame?: Blame;
       readonly unfinished?: Unfinished;
+      /** It is a child that may have had its side effect, and its parent waits for it. */
+      readonly isInDoubt?: true;
     };
   'task.retried': OfTask &
     Asked &

@@ -11,6 +11,7 @@ import type { TaskRequest } from './task-spec.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { storeValue } from '../values/decide-values.ts';
 import { startedByMessage } from './type-defaults.ts';
+import { isInDoubt } from '../workflows/doubtful-children.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
@@ -40,9 +41,15 @@ export function endAtOnce(context: DecisionContext, task: Task, how: Cancellatio
 }
 
 /** Like `endCancelled`, for a caller that gives the name to another task at once. */
-export function emitCancelled(context: DecisionContext, { spec }: Task, how: Cancellation): void {
+export function emitCancelled(context: DecisionContext, task: Task, how: Cancellation): void {
+  const { spec } = task;
   if (spec.proposal !== null) withdrawProposal(context, spec.proposal);
-  context.emit({ type: 'task.cancelled', id: spec.id, ...how });
+  context.emit({
+    type: 'task.cancelled',
+    id: spec.id,
+    ...how,
+    ...(isInDoubt(context.state, task, how.blame) && { isInDoubt: true }),
+  });
 }
 
 /** Starts a new task of the same name if an unread message was sent with `orStart`. A task that waited for the name has taken those. */

@@ -16,9 +16,14 @@ export function unfinishedAtEnd(
   problem: TaskError | undefined,
 ): Unfinished | undefined {
   if (format < formatFor.unfinishedRuns || !isOrdinaryWork(task)) return undefined;
-  if (problem === undefined || !hasRecordedWork(task)) return blame?.unfinished;
-  const steps = blame?.unfinished?.steps ?? recordedStepsOf(task).slice(0, UNFINISHED_STEPS_MAX);
-  return { steps, needsAttention: true };
+  const { inDoubt = [] } = task.durable?.cleanup ?? {};
+  const hasFailed = problem !== undefined && hasRecordedWork(task);
+  if (!hasFailed && inDoubt.length === 0) return blame?.unfinished;
+  const steps = new Set([
+    ...inDoubt,
+    ...(blame?.unfinished?.steps ?? (hasFailed ? recordedStepsOf(task) : [])),
+  ]);
+  return { steps: [...steps].slice(0, UNFINISHED_STEPS_MAX), needsAttention: true };
 }
 
 /** Why a retry with `finish` is refused, or null. */

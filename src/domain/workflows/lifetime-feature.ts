@@ -68,6 +68,7 @@ export function retryCleanup(
   if (durable?.cleanup === undefined) return;
   const { hold: _, limitedMs: __, ...cleanup } = durable.cleanup;
   if (finishes !== undefined) {
+    delete cleanup.inDoubt;
     const steps = [...new Set(finishes).union(new Set(cleanup.finishes))];
     durable.cleanup = { ...cleanup, countsFrom: state.at, finishes: steps };
     return;

@@ -42,6 +42,8 @@ export interface Cleanup extends CleanupCause {
   readonly limitedMs?: number;
   /** Only of an announced one: the task has saved values since, and so may have undone its steps. */
   readonly hasSaved?: true;
+  /** The keys of cancelled children that may have had their side effects. */
+  readonly inDoubt?: readonly string[];
   /** The steps that retries with `finish` have let run. */
   readonly finishes?: readonly string[];
 }

@@ -124,6 +124,7 @@ export const AttemptViewSchema = Closed({
       isCleanup: Type.Optional(Flag('it belongs to a cleanup, which a retry continues')),
       isPayload: Type.Optional(Flag('the schema refused the payload, so the handler did not run')),
       isExhausted: Type.Optional(Flag('the default tries of the task, a step or a child have run out')),
+      isInDoubt: Type.Optional(Flag('the error of a child leaves its outcome unknown')),
     }),
   ),
   log: Type.Optional(Text('the last 4 KiB of its log; only if its handler logged and then threw')),
