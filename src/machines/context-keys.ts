@@ -1,6 +1,6 @@
 /** Keeps a field that the initial context has gained from being silently missing in a stored instance. */
 import { given, isRecord } from '../domain/base/fields.ts';
-import { codecFor } from '../values/codec.ts';
+import { codecFor, hasField } from '../values/codec.ts';
 import type { InstanceInput } from '../wire/messages/workflows.ts';
 import type { CompiledChart, InitialFields } from './chart.ts';
 import { lacksField, runningMachines, stateOfMachine, type RunningMachine } from './known.ts';
@@ -97,10 +97,6 @@ function missingIn(state: PersistedState, fields: readonly string[] | null): str
 function fieldsOf({ context, marks = [] }: PersistedState): string[] {
   const marked = marks.flatMap(([path]) => (path.length === 1 ? String(path[0]) : []));
   return [...Object.keys(isRecord(context) ? context : {}), ...marked];
-}
-
-function hasField({ context, marks = [] }: PersistedState, field: string): boolean {
-  return (isRecord(context) && Object.hasOwn(context, field)) || marks.some(([path]) => path[0] === field);
 }
 
 function initialContextOf({ machine }: MachineTables): Context | ((argument: object) => unknown) {

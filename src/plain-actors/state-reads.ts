@@ -5,7 +5,8 @@ import { untilAborted } from '../lib/until-aborted.ts';
 import { plainAwait } from '../sdk/requests/awaiter.ts';
 import { followSnapshots, persistently } from '../sdk/requests/instances.ts';
 import { isLast, isReadableState, MACHINE, type InstanceRecord } from '../wire/messages/instances.ts';
-import { stateIn, upToDate, type ActorCode, type StoredActorState } from './code.ts';
+import { stateIn, type ActorCode, type StoredActorState } from './code.ts';
+import { loaded } from './load.ts';
 
 export interface NamedActor {
   readonly code: ActorCode;
@@ -19,7 +20,7 @@ const NEXT_ACTOR_POLL_MS = 1_000;
 
 export async function readState(actor: NamedActor): Promise<object> {
   const { code, name } = actor;
-  return stateIn(code, await upToDate(code, name, await readStored(actor)));
+  return stateIn(code, (await loaded(code, name, await readStored(actor))).state);
 }
 
 async function readStored({ session, type, name }: NamedActor): Promise<StoredActorState | undefined> {
@@ -92,7 +93,7 @@ export function followState(
     // An initial state may differ each time that it is made, as one with a date does.
     if (wasAbsent && stored === undefined) return;
     wasAbsent = stored === undefined;
-    told = told.then(() => upToDate(code, name, stored)).then(tellIfChanged, fail);
+    told = told.then(() => loaded(code, name, stored)).then(({ state }) => tellIfChanged(state), fail);
   };
   followName(actor, give, stop.signal).catch(fail);
   return { unsubscribe: () => stop.abort() };

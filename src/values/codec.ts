@@ -16,7 +16,7 @@ import type { PackedValue } from './marks.ts';
 export type { ReadSite, WriteSite } from './contract.ts';
 export { receivedJson };
 export { isMismatch } from './standard-schema.ts';
-export type { Mark, PackedValue, Serialized } from './marks.ts';
+export { hasField, type Mark, type PackedValue, type Serialized } from './marks.ts';
 export {
   isExact,
   modeOf,

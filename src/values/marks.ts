@@ -1,4 +1,5 @@
 /** The stored form of a value. */
+import { isRecord } from '../domain/base/fields.ts';
 import type { KindName } from './kinds.ts';
 
 export type Path = readonly (string | number)[];
@@ -33,4 +34,12 @@ export interface PackedValue {
 /** Like `filter`, but a blank stays or goes with the mark before it. */
 export function marksWhere(marks: readonly Mark[], isWanted: (mark: Mark) => boolean): Mark[] {
   return marks.filter((mark, i) => isWanted(mark[1] === undefined ? (marks[i - 1] ?? mark) : mark));
+}
+
+/** Whether the stored state of an actor or machine has this field. One that is undefined is stored as a mark alone. */
+export function hasField(
+  { context, marks = [] }: { readonly context: unknown; readonly marks?: readonly Mark[] | undefined },
+  field: string,
+): boolean {
+  return (isRecord(context) && Object.hasOwn(context, field)) || marks.some(([path]) => path[0] === field);
 }

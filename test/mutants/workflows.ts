@@ -294,6 +294,37 @@ export const workflows: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a refused start releases the held messages',
+    file: 'src/sdk/steps/journal/held-sends.ts',
+    find: 'more.length > 0 ||',
+    replace: 'true ||',
+    tests: of('plain-actors/held-sends', 'a method that catches a refusal and compensates'),
+  },
+  {
+    breaks: 'a refused start rejects a call whose step has completed',
+    file: 'src/plain-actors/driver.ts',
+    find: 'refused !== undefined &&',
+    replace: 'false &&',
+    tests: of('plain-actors/held-sends', 'fails the actor after a step, and a retry continues the call'),
+  },
+  {
+    breaks: 'a field that an actor has removed is filled in again',
+    file: 'src/plain-actors/load.ts',
+    find: ' && removed?.includes(field) !== true',
+    replace: '',
+    tests: of('plain-actors/new-fields', 'a field that a method or migrate has removed stays removed'),
+  },
+  {
+    breaks: 'a new field of a call in progress gets another value in each attempt',
+    file: 'src/plain-actors/load.ts',
+    find: '...(stored.gained && ',
+    replace: '...(undefined && ',
+    tests: of(
+      'plain-actors/new-fields',
+      'a new value is the same in each attempt of a call that began before the deployment',
+    ),
+  },
+  {
     breaks: 'a full fleet starts new runs while others wait for memory',
     file: 'src/domain/capacity/capacity-queue.ts',
     find: 'return this.hasQueueForBytes &&',

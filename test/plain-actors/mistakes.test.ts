@@ -152,16 +152,3 @@ test('check finds the calls and reminders of a method that is gone', async () =>
   await pass(SECOND);
   expect([(await fleet.check(counter)).stuck, (await fleet.check(counterWith())).stuck]).toEqual([0, 2]);
 });
-
-test('a new field without a migration is found by check, and is not stored as NaN', async () => {
-  const { one, fleet, join, hostOf } = await actorFleet();
-  await one.call('add');
-  const state = () => ({ count: 0, total: 0 });
-  const newer = counterWith({ add: (context) => void (context.state.total += 5) }, { state });
-  const migrated = counterWith({}, { state, version: 2, migrate: (old) => ({ ...old, total: 0 }) });
-  expect([(await fleet.check(newer)).stuck, (await fleet.check(migrated)).stuck]).toEqual([1, 0]);
-  hostOf('ada').crash();
-  await join('bob', { tasks: [newer.handle()] });
-  await expect(one.call('add')).rejects.toThrow(/state.total .*migrate/);
-  expect(await one.state()).toEqual({ count: 1 });
-});

@@ -108,6 +108,12 @@ export class Failures {
     return this.#unstored.size === 0 ? undefined : this.#behind(thrown)?.operation.finality;
   }
 
+  /** The refused start or wait whose unstored failure is behind a thrown value or its causes. */
+  refusalBehind(thrown: unknown): string | undefined {
+    const operation = this.#unstored.size === 0 ? undefined : this.#behind(thrown)?.operation;
+    return operation?.isRefused === true ? operation.name : undefined;
+  }
+
   /**
    * What the leader must know if this error ends the attempt. A retry of the task would run every step again whose failure is not stored,
    * so a final one ends the task even if the handler has thrown an error of its own.

@@ -99,6 +99,8 @@ export interface Behaviour {
   readonly checkInput?: (() => unknown) | undefined;
   /** The address of a `send` or `request` as a text, or undefined if it is bad input. */
   readonly recipient?: string | undefined;
+  /** A `send` names the definition of an actor. */
+  readonly isToActor?: boolean;
   /** The digest of the type and data of an `ask`. */
   readonly subject?: string | undefined;
   /** The types of message that a `receive` takes. */
@@ -209,6 +211,8 @@ export class Operation implements PromiseUse {
   hasSuspended = false;
   hasRecordedEnd = false;
   hasFailed = false;
+  /** It is a `start` or a wait that has not begun, because its input is bad or the leader has refused it. */
+  isRefused = false;
   /** It has thrown `Cancelled`, or was withdrawn. */
   wasInterrupted = false;
   #resolve!: (value: unknown) => void;

@@ -23,7 +23,7 @@ import {
   type StepTry,
 } from './operation.ts';
 import { GRACE_MS, UNPROMPTED_GRACE_MS, type ReplayMode, type ReplayRule } from './replay-rule.ts';
-import type { HeldSends } from './held-sends.ts';
+import { carriesSends, type HeldSends } from './held-sends.ts';
 import { History } from './history.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { currentContext } from '../../tasks/own-context.ts';
@@ -157,7 +157,8 @@ export class ScopeSequencer {
   replayEnd(operation: Operation, name: string, saved: SavedValue): void {
     operation.state = 'replaying';
     operation.hasRecordedEnd = true;
-    this.#parts.heldSends?.starting(operation);
+    operation.isRefused = saved.kind === recordKinds.failure && carriesSends(operation.kind);
+    this.#parts.heldSends?.starting(operation, saved);
     this.#grace?.reset();
     const claim = this.replay?.beganRecorded(operation, name, this.cause !== null) ?? null;
     const known = (outcome: StepOutcome): void => {
@@ -202,7 +203,7 @@ export class ScopeSequencer {
     const { behaviour, saved, context } = operation;
     operation.state = 'running';
     this.replay?.starting(operation);
-    this.#parts.heldSends?.starting(operation);
+    this.#parts.heldSends?.starting(operation, saved);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
       cancellation.addedBefore(operation);
     const forReplay = cancellation.waitForReplay(operation);
@@ -260,6 +261,8 @@ export class ScopeSequencer {
   reject(operation: Operation, error: unknown): void {
     if (!operation.isOpen) return;
     this.#close(operation);
+    operation.isRefused = carriesSends(operation.kind);
+    if (operation.isRefused) this.#parts.heldSends?.failed(operation);
     this.#parts.failures.add({ operation, error, store: null });
     operation.settle({ error });
   }
