@@ -98,7 +98,10 @@ function Groups({ found, filter }: { readonly found: Found; readonly filter: Fil
   return (
     <>
       <header class="summary">
-        <h1>{groups.length === 0 ? 'No failed tasks' : parts.filter(Boolean).join(', ')}</h1>
+        <h1>
+          {groups.length === 0 ? 'No failed tasks' : parts.filter(Boolean).join(', ')}
+          {retrying.length > 0 && `, ${count(sumOf(retrying, (group) => group.count))} being retried`}
+        </h1>
         {sharedCodes(ofTasks, filter).map((code) => (
           <RetryButton key={code} filter={{ ...filter, code }} detail={`Tasks that failed with ${code}.`}>
             Retry all {code}
