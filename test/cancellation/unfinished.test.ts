@@ -1,12 +1,7 @@
 /** Cancelled runs that leave steps undone: which they are, and how they are finished or dismissed. */
 import { describe, expect, test } from 'vitest';
-import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/fleet/apply.ts';
-import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { defineWorkflow, DoNotRetry } from '../../src/index.ts';
-import { decodeEntry } from '../../src/wire/encoding/entry.ts';
-import { throughPages } from '../simulation/support/value-fleet.ts';
-import { QueriesStage } from '../unit/support/queries-fixture.ts';
+import { attention } from './attention.ts';
 import { DAY, errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
 
 const soldOut = () => Promise.reject(new DoNotRetry('sold out'));
@@ -86,18 +81,6 @@ async function cancelled(program, how = {}, cancel = {}) {
     return [await task.status(), ...s.effects].join(' ');
   };
   return { s, task, unfinished, finish };
-}
-
-/** What a reader that starts from a snapshot shows under "Needs attention". */
-function attention({ sim }) {
-  const state = emptyState();
-  for (const { data, sequence } of sim.world.ledger('default').entries)
-    applyEntry(state, decodeEntry(data), sequence, charts);
-  const restored = throughPages(state);
-  return new QueriesStage()
-    .freshQueries(() => restored)
-    .overview()
-    .attention.map(({ code }) => code);
 }
 
 test.for([

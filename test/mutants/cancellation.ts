@@ -13,6 +13,20 @@ export const cancellation: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a compensation overtakes the other steps of a failed group',
+    file: 'src/sdk/steps/journal/sequencer.ts',
+    find: 'if (this.#startsLater(operation)) return;',
+    replace: '',
+    tests: of('cancellation/stragglers', 'waits for its group, and for no other step: %s'),
+  },
+  {
+    breaks: 'a cancellation gives up a request to an actor',
+    file: 'src/domain/workflows/awaited-requests.ts',
+    find: "=== 'actor'",
+    replace: "=== 'machine'",
+    tests: of('cancellation/stragglers', 'awaits a request to an actor, in every branch'),
+  },
+  {
     breaks: 'a submit returns the task that is being cancelled',
     file: 'src/domain/tasks/decide-names.ts',
     find: 'if (!isLeaving(state, holder)) return holder;',

@@ -1,4 +1,6 @@
 /** The TypeScript side of the Python tests: an agent that can lead, with parents, children and an actor. */
+import { existsSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import { defineActor, defineTask, defineWorkflow, DoNotRetry, joinFleet } from '../../src/index.ts';
 import { valuesOf } from '../values/support/temporal.ts';
 
@@ -18,6 +20,10 @@ const account = defineActor('account', {
       return (state.balance -= amount);
     },
     note: ({ state }, text) => (state.note = text),
+    awaitFile: ({ step }, path) =>
+      step('wait', async () => {
+        while (!existsSync(path)) await setTimeout(20);
+      }),
   },
 });
 

@@ -9,7 +9,7 @@ import pytest
 from support import PATIENCE, result, until, until_status
 
 import conclave
-from conclave import _cancellation, _step, _tries
+from conclave import _cancellation, _step, _stragglers, _tries
 
 NUMBERS = itertools.count()
 
@@ -435,3 +435,177 @@ def test_a_retry_finishes_a_step_that_got_no_last_try(app, shop, serve, fleet):
     run.retry(finish=True)
     assert "unfinished" not in until_status(run, "cancelled")
     assert shop.calls == ["charge", "ship", "ship"]
+
+
+async def two_rows(ctx, shop):
+    async def row(name):
+        for each in (name, f"{name}-2", f"{name}-3"):
+            await shop.step(ctx, each)
+
+    await asyncio.gather(row("charge"), row("book"))
+
+
+async def two_rows_beside_a_wait(ctx, shop):
+    await asyncio.gather(ctx.receive("never"), two_rows(ctx, shop))
+
+
+async def two_rows_beside_a_cleanup(ctx, shop):
+    async def watch():
+        try:
+            await ctx.receive("never")
+        finally:
+            await shop.step(ctx, "unwatch")
+
+    await asyncio.gather(two_rows(ctx, shop), watch(), return_exceptions=True)
+
+
+async def two_rows_in_a_group(ctx, shop):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(ctx.receive("never"))
+        group.create_task(two_rows(ctx, shop))
+
+
+async def two_rows_before_a_cleanup(ctx, shop):
+    """The record of the cancellation is that of a refused step, which the retry forgets."""
+
+    ended = []
+
+    async def row(name):
+        await shop.step(ctx, name)
+        ended.append(name)
+        for each in (f"{name}-2", f"{name}-3"):
+            await shop.step(ctx, each)
+
+    async def after_both():
+        while len(ended) < 2:
+            await asyncio.sleep(0.01)
+
+    async def late():
+        await ctx.step("late", after_both)
+        try:
+            await ctx.receive("never")
+        finally:
+            await shop.step(ctx, "unwatch")
+
+    await asyncio.gather(late(), row("charge"), row("book"))
+
+
+@pytest.mark.parametrize(
+    "program",
+    [two_rows, two_rows_beside_a_wait, two_rows_beside_a_cleanup, two_rows_in_a_group, two_rows_before_a_cleanup],
+)
+def test_a_retry_finishes_several_branches(app, shop, serve, fleet, program):
+    @app.workflow(f"order-{next(NUMBERS)}")
+    async def order(ctx):
+        shop.attempt = ctx._host._attempt
+        await program(ctx, shop)
+
+    shop.slow = {"charge", "book"}
+    serve()
+    run = fleet.submit(order)
+    until(lambda: "book" in shop.calls)
+    shop.cancel_during(run, "charge")
+    assert sorted(until_status(run, "cancelled")["unfinished"]["steps"]) == ["book-2", "charge-2"]
+    shop.calls.clear()
+    run.retry(finish=True)
+    assert "unfinished" not in until_status(run, "cancelled")
+    assert sorted(shop.calls) == ["book-2", "book-3", "charge-2", "charge-3"]
+
+
+async def gathered(hotel, flight):
+    await asyncio.gather(hotel(), flight())
+
+
+async def nested(hotel, flight):
+    await asyncio.gather(asyncio.gather(hotel()), gathered(flight, lambda: asyncio.sleep(0)))
+
+
+async def in_a_task(hotel, flight):
+    await asyncio.create_task(gathered(hotel, flight))
+
+
+@pytest.fixture
+def trip(app, shop):
+    """Its flight is declined while its hotel and an unrelated video are slow."""
+
+    def define(group):
+        @app.workflow(f"trip-{next(NUMBERS)}", errors=[Declined])
+        async def trip(ctx):
+            shop.ctx = ctx
+
+            async def hotel():
+                await shop.step(ctx, "hotel")
+                await shop.step(ctx, "confirm")
+
+            video = asyncio.create_task(shop.step(ctx, "video"))
+            try:
+                await group(hotel, lambda: shop.step(ctx, "flight"))
+            except Declined:
+                shop.calls.append("caught")
+                await shop.step(ctx, "release")
+            await video
+
+        shop.slow, shop.errors = {"hotel", "video"}, {"flight": [Declined]}
+        return trip
+
+    return define
+
+
+@pytest.mark.parametrize("group", [gathered, nested, in_a_task])
+def test_the_first_step_after_a_failed_gather_waits_for_its_group_alone(trip, shop, serve, fleet, group):
+    workflow = trip(group)
+    serve()
+    run = fleet.submit(workflow)
+    until(lambda: "caught" in shop.calls)
+    shop.slow.remove("hotel")
+    until(lambda: "release" in shop.calls)
+    assert shop.calls[-2:] == ["confirm", "release"]
+    shop.slow.clear()
+    result(run)
+
+
+def test_a_branch_that_catches_its_own_failure_waits_for_nothing(trip, shop, serve, fleet):
+    async def tolerant(hotel, flight):
+        async def caught():
+            with contextlib.suppress(Declined):
+                await flight()
+            await shop.step(shop.ctx, "train")
+
+        await asyncio.gather(hotel(), caught())
+
+    workflow = trip(tolerant)
+    serve()
+    run = fleet.submit(workflow)
+    until(lambda: "train" in shop.calls)
+    shop.slow.clear()
+    result(run)
+
+
+def test_a_run_that_overtakes_a_step_records_that(trip, shop, serve, fleet, monkeypatch, caplog):
+    monkeypatch.setattr(_stragglers, "WAIT", 0.05)
+    workflow = trip(gathered)
+    serve()
+    run = fleet.submit(workflow)
+    until(lambda: "release" in shop.calls)
+    assert "although hotel may still be running" in caplog.text
+    shop.slow.clear()
+    result(run)
+
+
+def test_a_cancellation_awaits_a_request_to_an_actor(app, shop, serve, fleet, tmp_path):
+    @app.workflow()
+    async def paying(ctx):
+        try:
+            await ctx.actor("account", "slow").call("pay", "awaitFile", str(tmp_path / "go"))
+            shop.calls.append("paid")
+            await shop.step(ctx, "ship")
+        finally:
+            await shop.step(ctx, "close")
+
+    serve()
+    until_status(run := fleet.submit(paying), "suspended")
+    run.cancel()
+    until(lambda: (view := run.info())["attempt"] > 1 and view["status"] in ("suspended", "cancelled"))
+    (tmp_path / "go").touch()
+    until_status(run, "cancelled")
+    assert shop.calls == ["paid", "close"]

@@ -91,5 +91,9 @@ export const CANCEL_GRACE_MS = 10_000;
 /** A step between two tries gets a last one only if that can begin this soon after the cancellation. */
 export const LAST_TRY_WITHIN_MS = 60_000;
 
+/** How long the first effect after a failure waits for the other steps of its `Promise.all`, and for a try that has timed out. */
+export const GROUP_WAIT_MS = 60_000;
+export const TIMED_OUT_TRY_WAIT_MS = 10_000;
+
 /** An unfinished run lists this many steps. Finishing it brings up any others. */
 export const UNFINISHED_STEPS_MAX = 100;

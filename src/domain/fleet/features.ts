@@ -25,6 +25,7 @@ import { erasureFeature } from '../retention/erasure-feature.ts';
 import { archiveFeature } from './archive-feature.ts';
 import { reachFeature } from '../retention/reach.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
+import { noteOvertake, overtakesFeature } from '../workflows/overtakes.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
@@ -54,6 +55,7 @@ const workflowsFeature: Feature<'durable'> = {
       applySaved(state, task, event);
       if (task.versions !== undefined) noteSaved(task, event);
       if (task.daemon !== undefined) noteDaemonSaved(state, task);
+      noteOvertake(state, task, event);
       noteFollowed(state, event);
       requestOutcome(state, event);
       if (event.read !== undefined) resumeReminders(state, event.id);
@@ -112,6 +114,7 @@ const features = Object.values({
   types: typesFeature,
   settings: settingsFeature,
   hangs: hangsFeature,
+  overtakes: overtakesFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

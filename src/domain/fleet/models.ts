@@ -21,6 +21,7 @@ import { archiveModel } from '../archive/archive-model.ts';
 import { reachModel } from '../retention/reach-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
+import { overtakesModel } from '../workflows/overtakes-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
@@ -66,6 +67,7 @@ const models = {
   types: typesModel,
   settings: settingsModel,
   hangs: hangsModel,
+  overtakes: overtakesModel,
 };
 
 export type FeatureName = keyof typeof models;

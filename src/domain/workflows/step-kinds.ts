@@ -147,6 +147,9 @@ export function isExtendedMarksRecord({ name, kind }: Parameters<typeof isValues
 /** The part that a run of format 9 has saved if its type had `cleanup: false`. */
 export const NO_CLEANUP_RECORD = '(no cleanup)';
 
+/** The part that a run saves if an effect after a failure has waited in vain for earlier work. */
+export const OVERTAKEN_RECORD = '(overtaken)';
+
 /** The value of a step's record before its outcome. The journal entry counts the tries that have failed. */
 export interface TryRecord {
   readonly use: number;

@@ -10,6 +10,7 @@ import type { Feature } from '../base/feature.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { changeWorkflow, tellOwner } from './apply-workflow.ts';
+import { isAwaitedRequest } from './awaited-requests.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
 import type { TreeStop } from './stops-model.ts';
@@ -40,7 +41,10 @@ export function stopChildren(state: FleetState, task: Task): void {
   abandonDescendants(
     state,
     task,
-    (child) => child.cancellable !== false && !(isAwaited(child) && child.status === 'open'),
+    (child) =>
+      child.cancellable !== false &&
+      !(isAwaited(child) && child.status === 'open') &&
+      !isAwaitedRequest(state, task, child),
   );
 }
 

@@ -2,8 +2,8 @@
 The cancellation or expiry of a workflow. It has three stages.
 
 1. It is pending. No ordinary work starts, running steps get some time to finish, and the leader cancels the children.
-   The handler still gets the outcomes from before the cancellation, and those of steps and children, which its cleanup
-   must know of. If it returns now, the task has completed.
+   The handler still gets the outcomes from before the cancellation, and those of steps, children and requests to
+   actors, which its cleanup must know of. If it returns now, the task has completed.
 2. Once no step or child is left, it is recorded as the end of one open operation. So a replay meets it at that place.
 3. It is delivered as asyncio's own cancellation of the handler, which `gather` and `TaskGroup` pass on. A branch that
    this does not reach is cancelled when it has an operation open. What a branch begins in a block that handles the
@@ -22,7 +22,7 @@ from ._compensations import Compensations
 from ._handler import Handler
 from ._history import CANCELLATION, History, Recorded
 from ._open_work import OpenWork
-from ._operations import Operation, Scheduler
+from ._operations import Operation, Request, Scheduler
 from ._outbox import Change
 from ._refused import RefusedSteps, lineage
 from ._turns import Turns
@@ -35,6 +35,8 @@ OUTSIDE_OPERATIONS = "(outside steps)"
 _LAST_TRY_MS = 60_000
 #: How long a step whose outcome is unknown keeps its tries.
 _OUTCOME_MS = 3_600_000
+#: `CLEANUP_MS` in `src/domain/base/workflow-bounds.ts`.
+_CLEANUP_MS = 7 * 86_400_000
 #: `formatFor.unfinishedRuns` in `src/domain/base/format-table.ts`.
 _UNFINISHED_FORMAT = 11
 
@@ -54,7 +56,7 @@ class Cancellation:
         self.has_own_time = handler.cleanup_ms is not None
         self.compensations = Compensations()
         self._refused = RefusedSteps()
-        self._cleanup_ms = math.inf if handler.cleanup_ms is None else handler.cleanup_ms
+        self._cleanup_ms = _CLEANUP_MS if handler.cleanup_ms is None else handler.cleanup_ms
         #: The ledger has this as the part `CANCELLATION`, or gets it before the next outcome.
         self._mark = history.parts.get(CANCELLATION)
         self._journal = journal
@@ -104,6 +106,25 @@ class Cancellation:
         """Ledger time until which a step keeps its tries, if the first of them that counts has failed at `since`."""
         return min(max(self._at, since) + _OUTCOME_MS, self._at + self._cleanup_ms / 2)
 
+    def awaits_answer_until(self, request: Request) -> float:
+        """
+        Ledger time until which the cancellation waits for it, or 0. The leader names the requests to actors. Of one
+        that has crossed the cancellation, only the next attempt is told, so that gets a moment.
+        """
+        notice = self._attempt.cancellation
+        if notice is None or not self.concerns(request):
+            return 0
+        limit = min(self._at + self._cleanup_ms / 2, request.until)
+        if request.name in notice.get("awaitedRequests", ()):
+            return limit
+        return min(limit, self._at + _step.GRACE * 1000) if request.has_crossed else 0
+
+    @property
+    def next_answer_deadline(self) -> float:
+        requests = (each for each in self._work.waiting if isinstance(each, Request)) if self.is_pending else ()
+        deadlines = map(self.awaits_answer_until, requests)
+        return min((each for each in deadlines if each > self._attempt.now()), default=math.inf)
+
     def error(self) -> Cancelled:
         return Cancelled(self._is_expiry)
 
@@ -129,6 +150,10 @@ class Cancellation:
         if operation.name in notice["finishes"] or any(each.is_finishing for each in lineage(branch)):
             branch.is_finishing = operation.is_finishing = operation.is_cleanup = True
             operation.is_cancellable = False
+
+    def was_delivered_before(self, missing: Recorded) -> bool:
+        """A retry with `finish` forgets the record of the cancellation if that has ended one of its steps."""
+        return self.is_finishing and self.is_pending and self._history.follows_forgotten_outcome(missing)
 
     def note_outcome(self, operation: Operation, *, is_failure: bool) -> None:
         self.compensations.note_outcome(operation, is_failure=is_failure)

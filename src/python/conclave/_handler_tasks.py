@@ -23,6 +23,8 @@ class _Wrapped(Coroutine[Any, Any, Any]):
         return self._resume(self._inner.send, value)
 
     def throw(self, error: Any, *rest: Any) -> Any:
+        if not isinstance(error, asyncio.CancelledError):
+            self._branches.note_thrown(self._awaited)
         if self._branches.is_cancelled:
             if isinstance(error, asyncio.CancelledError) and self._branches.takes_cancellation():
                 return self._resume(self._inner.throw, self._branches.error())

@@ -123,6 +123,10 @@ class History:
         marks = (each.record["journal"].get("mark") for each in self.recorded.values())
         return CANCELLATION not in self.parts and "cancelled" in marks
 
+    def follows_forgotten_outcome(self, recorded: Recorded) -> bool:
+        """Whether it began after an outcome whose record a retry has removed."""
+        return recorded.after > 0 and all(each.order != recorded.after for each in self.recorded.values())
+
     def require_nothing(self) -> None:
         self._required.clear()
 

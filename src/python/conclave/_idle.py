@@ -51,6 +51,7 @@ def rest(journal: _Resting, missing: Recorded | None) -> None:
     if not work.waiting and not work.is_idle:
         return journal.outbox.flush_soon()
     until = min((journal.cancellation.end_time(each, each.until) for each in work.waiting), default=math.inf)
+    until = min(until, journal.cancellation.next_answer_deadline)
     wait_ms = until - journal.attempt.now()
     is_draining = journal.attempt.link.is_draining
     is_idle = work.is_idle and not journal.cancellation.needs_mail

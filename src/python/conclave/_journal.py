@@ -37,6 +37,7 @@ from ._outbox import Change
 from ._output import current_try
 from ._recorder import Recorder
 from ._saves import WorkflowSaves
+from ._stragglers import Stragglers
 from ._tries import is_answer
 from ._turns import Turns
 from ._values import Json, Mismatch
@@ -68,6 +69,7 @@ class Journal:
             self, self.history, self.work, self.turns, self.activity.branches, handler
         )
         self._due_waits = DueWaits(self.work, self.mailbox, self.cancellation)
+        self._stragglers = Stragglers(self, self.work, self.turns, self.activity.branches, self.cancellation)
         self.saves = WorkflowSaves(self)
         self._causes = Causes()
         #: The names of the operations that the handler has begun.
@@ -180,6 +182,7 @@ class Journal:
         if (contradiction := self.history.begin(operation)) is not None:
             return self.diverge(contradiction, self.history.recorded[operation.name], operation)
         self.cancellation.note_begun(operation, self.is_replaying)
+        self._stragglers.note_begun(operation)
         self.work.open[operation] = None
         if not operation.has_end:
             self.work.held[operation] = None
@@ -254,6 +257,8 @@ class Journal:
         if claim := self.history.take_claim():
             ordered = self._replayed(*claim)
             return None if ordered is None else self._deliver(ordered)
+        if missing is not None and self.cancellation.was_delivered_before(missing):
+            return self.cancellation.deliver()
         return self._go_on(missing)
 
     def _go_on(self, missing: Recorded | None) -> None:
@@ -284,12 +289,13 @@ class Journal:
 
     def _start_held(self, is_live: bool) -> None:
         work, mailbox = self.work, self.mailbox
+        self._stragglers.review()
         for each in list(work.held):
             if self.is_ending or (work.stopping and each.has_effect):
                 continue
             if self.cancellation.prevents(each):
                 continue
-            if is_live or self.history.may_start_early(each):
+            if (is_live or self.history.may_start_early(each)) and not self._stragglers.holds(each):
                 del work.held[each]
                 if isinstance(each, Keyed) and not each.is_under_way(mailbox):
                     work.postponed[each] = None
@@ -388,6 +394,7 @@ class Journal:
         self.mailbox.close()
         self.turns.cancel_timer()
         self.cancellation.close()
+        self._stragglers.close()
         self.ending.set_result(report)
 
     def fail(self, error: Exception, blame: Blame | None = None, *, is_final: bool = False) -> None:

@@ -53,12 +53,14 @@ class OpenWork:
         self.late: dict[Operation, End] = {}
         #: The asyncio tasks that run the functions of steps.
         self.tries: set[asyncio.Task[None]] = set()
+        #: An operation is held for the steps of a failed `gather`, and only this attempt knows for how long.
+        self.is_delayed = False
         self._context = contextvars.Context()
 
     @property
     def is_idle(self) -> bool:
         """Whether all that is open could be left to a later attempt."""
-        if self.running or self.stopping or self.finished or self.ordered:
+        if self.running or self.stopping or self.finished or self.ordered or self.is_delayed:
             return False
         return not any(each.keeps_slot for each in self.waiting)
 

@@ -108,6 +108,8 @@ class CleanupNotice(TypedDict):
     hasBegun: NotRequired[bool]
     #: The operation at which the task had failed when it was cancelled.
     failedStep: NotRequired[str]
+    #: The open requests to actors, whose answers still come.
+    awaitedRequests: NotRequired[list[str]]
     #: These operations run although the task is cancelled, and so does what follows them.
     finishes: NotRequired[list[str]]
 

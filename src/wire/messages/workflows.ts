@@ -521,6 +521,8 @@ export const CancellationSchema = Type.Object({
   hasBegun: Type.Optional(Type.Literal(true)),
   /** The task had failed at this step or wait, which throws `Cancelled` instead of running again. */
   failedStep: Type.Optional(Label),
+  /** Keys of the open requests to actors. Their answers still come, and the agent waits for them as for running steps. */
+  awaitedRequests: Type.Optional(Type.Array(Label)),
   /** These steps run although the task is cancelled, and so does what follows them. Only to an agent with the feature `finishing`. */
   finishes: Type.Optional(Type.Array(Label)),
 });

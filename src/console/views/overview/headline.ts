@@ -63,8 +63,9 @@ function troublesOf({ status, attention, reasons, runs, work }: Overview, verb: 
   const { failed } = status.tasks.by_status;
   // Failed tasks are kept for long. They are named only while some of them need attention.
   const isFailing =
-    attention.some(({ kind, code }) => kind === 'failures' && code !== 'unfinished_runs') ||
-    reasons.some(({ filter }) => filter?.status === 'failed');
+    attention.some(
+      ({ kind, code }) => kind === 'failures' && code !== 'unfinished_runs' && code !== 'overtaken_work',
+    ) || reasons.some(({ filter }) => filter?.status === 'failed');
   const diverged = sumOf(runs, (row) => row.diverged ?? 0);
   const { open } = status.proposals.by_status;
   const hasFailedVotes = attention.some(({ kind, since }) => kind === 'vote' && since !== undefined);
@@ -73,6 +74,8 @@ function troublesOf({ status, attention, reasons, runs, work }: Overview, verb: 
     diverged > 0 && have(diverged, 'diverged'),
     attention.some(({ code }) => code === 'unfinished_runs') &&
       `cancelled runs ${verb('are', 'were')} unfinished`,
+    attention.some(({ code }) => code === 'overtaken_work') &&
+      `runs ${verb('have', 'had')} overtaken open steps`,
     has('rejections') && `actors ${verb('have', 'had')} rejected calls`,
     work.some(({ state }) => state === 'stuck') && `some work ${verb('has', 'had')} no agent`,
     has('stuck') && `some work ${verb('seems', 'seemed')} stuck`,

@@ -25,6 +25,7 @@ import { carriedBytes } from '../../../domain/base/carried.ts';
 import type { AssignedSource } from '../../../wire/messages/source-work.ts';
 import { hasRecordedWork } from '../../../domain/workflows/recorded-work.ts';
 import { tokenOffsetOf } from '../../../domain/restores/tokens.ts';
+import { awaitedRequestsOf } from '../../../domain/workflows/awaited-requests.ts';
 import { preliminaryAttemptsOf } from '../../../domain/tasks/cleanup-terms.ts';
 import { submitterBytes } from '../../../domain/base/submitter.ts';
 
@@ -140,7 +141,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
       durable: { at: attempt.assignedAt, now, shown, saved, messages, open, cached },
     });
   }
-  const cancellation = cancellationOf(task);
+  const cancellation = cancellationOf(draft.state, task);
   const input = {
     at: attempt.assignedAt,
     now,
@@ -197,7 +198,7 @@ function cachedAfter({ saved }: WorkflowState, { attempt, attemptToken, end }: A
 }
 
 /** What an agent is told of a task that is cleaning up. */
-export function cancellationOf(task: Task): Cancellation | undefined {
+export function cancellationOf(state: FleetState, task: Task): Cancellation | undefined {
   const { cleanup, predecessor } = task.durable ?? {};
   if (cleanup === undefined) return undefined;
   const cancellation = {
@@ -208,7 +209,13 @@ export function cancellationOf(task: Task): Cancellation | undefined {
   if (cleanup.isAnnounced !== true) return cancellation;
   const lastEnded = Math.min(cleanup.attempt, task.attempt - 1);
   const hasBegun = lastEnded > preliminaryAttemptsOf(task) || predecessor !== undefined || undefined;
-  return { ...cancellation, awaitsChildren: true, ...given({ hasBegun, failedStep: cleanup.failed?.step }) };
+  const awaitedRequests = awaitedRequestsOf(state, task);
+  return {
+    ...cancellation,
+    awaitsChildren: true,
+    ...given({ hasBegun, failedStep: cleanup.failed?.step }),
+    ...(awaitedRequests.length > 0 && { awaitedRequests }),
+  };
 }
 
 /**

@@ -18,6 +18,7 @@ import type { Concern, Occurrence, HealthFacts, WorkSight } from './finding.ts';
 import { hungWork } from './hung-work.ts';
 import { queueFindings } from './standing-queues.ts';
 import { stuckRuns } from './stuck-runs.ts';
+import { overtakenWork } from './overtaken-work.ts';
 import { unfinishedRuns } from './unfinished-runs.ts';
 import { expiringVotes, voteProblems } from './vote-problems.ts';
 
@@ -206,6 +207,11 @@ export const findingTable = {
     filter: { unfinished: 'true' },
     coveredBy: ['unfinished_cleanups'],
     look: unfinishedRuns,
+  },
+  overtaken_work: {
+    ...attention('failures', 'tasks'),
+    noun: 'type with overtaken work',
+    look: overtakenWork,
   },
   rejected_calls: { ...attention('rejections', 'failures'), noun: 'rejection', look: unawaitedRejections },
   failing_steps: { ...stuck, noun: 'failing step', look: failingSteps },

@@ -8,6 +8,7 @@ import type { OpenWork } from './open-work.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import type { StepRecords } from './records.ts';
+import type { Stragglers } from './stragglers.ts';
 import type { ValueMode } from './value-mode.ts';
 
 export interface AttemptParts {
@@ -19,6 +20,7 @@ export interface AttemptParts {
   readonly outbox: PendingChanges;
   readonly failures: Failures;
   readonly cancellation: GracefulCancellation;
+  readonly stragglers: Stragglers;
   readonly late: LateBranches;
   readonly values: ValueMode;
 }

@@ -3,7 +3,7 @@
  * begins after that is its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the
  * outcome that led to it.
  */
-import { CLEANUP_MS, LAST_TRY_WITHIN_MS } from '../../../domain/base/workflow-bounds.ts';
+import { CANCEL_GRACE_MS, CLEANUP_MS, LAST_TRY_WITHIN_MS } from '../../../domain/base/workflow-bounds.ts';
 import { mayHaveActed } from '../../../domain/base/failure-class.ts';
 import { PATIENCE_MS } from '../../../domain/base/patience.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
@@ -125,7 +125,7 @@ export class GracefulCancellation {
    *
    * - Nothing throws before all cancelled children have ended. Until then the time is infinite.
    * - Nothing throws while a step is under way, for a limited time. A cleanup could otherwise overtake the effect that it is to undo. And if the
-   *   wait has lost a race, nobody would see its `Cancelled`.
+   *   wait has lost a race, nobody would see its `Cancelled`. The same holds for a request to an actor.
    */
   throwTime(): number {
     const { at = Infinity } = this.#attempt.cancellation ?? {};
@@ -135,9 +135,28 @@ export class GracefulCancellation {
       const isUnderWay = isRunningStep(each) || (each.wait?.isPause === true && this.timeFor(each) !== null);
       // Such a step has a deadline of its own, at which the run fails.
       if (isUnderWay && this.seeksOutcome(each)) return Infinity;
-      stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0, isUnderWay ? this.#stepsEndAt : 0);
+      const isSending = each.kind === 'request' && each.state === 'running';
+      const awaitedUntil = isUnderWay || isSending ? this.#stepsEndAt : (each.wait?.awaitedUntil?.() ?? 0);
+      stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0, awaitedUntil);
     }
     return stoppedAt;
+  }
+
+  /**
+   * Ledger time until which the cancellation waits for the answer to a request, or 0. The leader names the requests to actors. If this
+   * attempt has learnt of the cancellation while it sent one, only the next attempt is told, so that request gets a moment.
+   */
+  awaitsAnswerUntil(
+    operation: Operation,
+    { isAnswered, hasCrossed }: { readonly isAnswered: boolean; readonly hasCrossed: boolean },
+  ): number {
+    const at = this.timeFor(operation);
+    if (at === null) return 0;
+    const isNamed = this.#attempt.cancellation?.awaitedRequests?.includes(operation.name) === true;
+    return Math.min(
+      this.#stepsEndAt,
+      isAnswered || isNamed ? Infinity : hasCrossed ? at + CANCEL_GRACE_MS : 0,
+    );
   }
 
   /** Whether code that runs in reaction to this outcome, or to I/O outside steps, has already had its `Cancelled`. */

@@ -30,6 +30,7 @@ export class OpenWork {
     this.operations.delete(operation);
     this.executing.delete(operation);
     operation.release?.();
+    operation.closing?.resolve();
     operation.stopListening?.();
   }
 

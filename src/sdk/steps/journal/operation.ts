@@ -72,6 +72,8 @@ export interface PendingWait {
   readonly stoppedAt?: () => number;
   /** Whether it ends by itself although the task is cancelled: its children have all completed, or its step has been cut off. */
   readonly outlastsCancellation?: () => boolean;
+  /** Ledger time until which a cancellation waits for it as for a running step, or 0. */
+  readonly awaitedUntil?: () => number;
   /** How it ends with `Cancelled`, if that has more than the error. */
   readonly cancelledEnd?: (error: Cancelled) => End;
   /** The task suspends for it, and wakes at once. */
@@ -151,6 +153,7 @@ export class Operation implements PromiseUse {
   isObserved = false;
   awaits = 0;
   callbacks = 0;
+  listener: PromiseUse['listener'];
   /** The operation that nothing awaited, and whose `catch` or `finally` has led to this one. */
   chainedTo: Operation | null = null;
   /** From 1. A name is used again after its step has failed. */
@@ -193,6 +196,10 @@ export class Operation implements PromiseUse {
   wait: PendingWait | null = null;
   /** The latest call of a step's function. */
   running: StepTry | null = null;
+  /** The calls of its function that have timed out and still run, each with the ledger time of its timeout. */
+  timedOutTries: Map<Promise<void>, number> | undefined;
+  /** Resolved when a step can have no further effect, if anything waits for that. */
+  closing: PromiseWithResolvers<void> | undefined;
   /** Stops its timer. */
   release: (() => void) | undefined;
   /** Removes the listener from its signal. */

@@ -125,7 +125,7 @@ function callersIn(
   return callers;
 }
 
-function callSitesBelow(above: (...args: never[]) => unknown): NodeJS.CallSite[] {
+export function callSitesBelow(above: (...args: never[]) => unknown): NodeJS.CallSite[] {
   const { stackTraceLimit } = Error;
   const format: unknown = Reflect.get(Error, 'prepareStackTrace');
   const holder: { stack?: unknown } = {};
@@ -144,7 +144,7 @@ function isSource(site: NodeJS.CallSite): boolean {
   return site.getLineNumber() !== null && site.getFileName()?.startsWith('node:') !== true;
 }
 
-function frameOf(site: NodeJS.CallSite): Frame {
+export function frameOf(site: NodeJS.CallSite): Frame {
   // Only V8 tells where a function begins.
   const start =
     'getEnclosingLineNumber' in (site as object)
@@ -157,6 +157,6 @@ function frameOf(site: NodeJS.CallSite): Frame {
   };
 }
 
-function textOf({ fn, line, column }: Frame): string {
+export function textOf({ fn, line, column }: Frame): string {
   return `${fn} ${line}:${column}`;
 }

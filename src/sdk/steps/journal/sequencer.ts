@@ -202,6 +202,7 @@ export class ScopeSequencer {
     const { attempt, cancellation } = this.#parts;
     const { behaviour, saved, context } = operation;
     operation.state = 'running';
+    if (this.#startsLater(operation)) return;
     this.replay?.starting(operation);
     this.#parts.heldSends?.starting(operation, saved);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
@@ -226,6 +227,7 @@ export class ScopeSequencer {
       return forever();
     }
     operation.state = 'waiting';
+    if (wait.isPause !== true) operation.closing?.resolve();
     this.#leave(operation);
     const due = this.openWaits().add(operation, wait);
     this.withdrawIfAborted(operation);
@@ -334,6 +336,19 @@ export class ScopeSequencer {
     const parts = this.#parts;
     const reject = (operation: Operation, error: unknown): void => this.reject(operation, error);
     return parts.mode.ruleFor({ parts, step: this.#scope, history, reject });
+  }
+
+  /** Whether it first waits for the work that a failure has left open. The attempt keeps its slot meanwhile. */
+  #startsLater(operation: Operation): boolean {
+    const { attempt, stragglers } = this.#parts;
+    const turn = stragglers.before(operation);
+    if (turn === null) return false;
+    operation.context ??= currentContext();
+    operation.behaviour.readAhead?.();
+    void turn.then(() => {
+      if (operation.isOpen && !attempt.isEnding) this.start(operation);
+    });
+    return true;
   }
 
   #isHeld(operation: Operation): boolean {
@@ -534,7 +549,11 @@ export class ScopeSequencer {
     this.deliveries += 1;
     this.#reaction = { cause: operation };
     this.#close(operation);
-    if ('error' in outcome) this.#parts.failures.own(outcome.error);
+    if ('error' in outcome) {
+      this.#parts.failures.own(outcome.error);
+      if (this.#scope === null && delivery.record?.mark !== 'cancelled')
+        this.#parts.stragglers.failing(operation);
+    }
     operation.settle(outcome);
     this.#listener.delivered(delivery);
   }

@@ -9,6 +9,8 @@ export interface PromiseUse {
   awaits: number;
   /** How many asynchronous callbacks of `catch` and `finally` have begun and not ended. */
   callbacks: number;
+  /** The callback that has last asked for its value. */
+  listener: ((value: unknown) => unknown) | undefined;
 }
 
 /** True while `catch` or `finally` calls `then`. */
@@ -33,7 +35,10 @@ export class TrackedPromise extends Promise<unknown> {
   ): Promise<Fulfilled | Rejected> {
     if (this.#use !== undefined) {
       this.#use.isObserved = true;
-      if (!isChaining) this.#use.awaits += 1;
+      if (!isChaining) {
+        this.#use.awaits += 1;
+        this.#use.listener = onFulfilled ?? this.#use.listener;
+      }
     }
     return super.then(onFulfilled, onRejected);
   }
