@@ -3,6 +3,16 @@ import { of, type Mutant } from './mutant.ts';
 
 export const approvals: readonly Mutant[] = [
   {
+    breaks: 'votes that wait for people block those of agents',
+    file: 'src/domain/votes/open-votes.ts',
+    find: 'state.counts.proposals.open - open',
+    replace: 'state.counts.proposals.open',
+    tests: of(
+      'unit/votes/decide-proposals',
+      'of people is bounded by bytes and not by number, and blocks no vote of agents',
+    ),
+  },
+  {
     breaks: 'a renamed vote reverses the decision under its old name',
     file: 'src/sdk/steps/kinds/ask.ts',
     find: 'if (reversed !== null)',

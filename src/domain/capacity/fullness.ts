@@ -16,12 +16,20 @@ export interface Capacity {
   readonly waiting: number;
 }
 
+/** The name under which the bytes of the open votes of people are listed among the limits. No setting has it. */
+const PEOPLE_VOTES = 'peopleVotesBytes';
+
+/** An approval copies its task's payload even in a full fleet, so this share must fit into the reserve. */
+export function peopleVotesBytesMaxOf({ keptBytesMax }: Pick<Settings, 'keptBytesMax'>): number {
+  return Math.ceil(keptBytesMax / 5);
+}
+
 export function capacityOf(state: FleetState, settings: Settings, waiting: number): Capacity {
   const used = {
     keptBytesMax: usedBytesOf(state),
     tasksMax: usedTasksOf(state),
     requestKeysMax: Math.max(state.requests.size, state.keys.size),
-    proposalsOpenMax: state.counts.proposals.open,
+    proposalsOpenMax: state.counts.proposals.open - state.peopleVotes.open,
   };
   const names = Object.keys(used) as (keyof typeof used)[];
   const limits = names.map((setting) => ({
@@ -29,7 +37,9 @@ export function capacityOf(state: FleetState, settings: Settings, waiting: numbe
     used: Math.ceil(used[setting]),
     max: Math.ceil(settings[setting]),
   }));
-  return { limits, waiting };
+  const { open, bytes } = state.peopleVotes;
+  const ofPeople = { setting: PEOPLE_VOTES, used: bytes, max: peopleVotesBytesMaxOf(settings) };
+  return { limits: open === 0 ? limits : [...limits, ofPeople], waiting };
 }
 
 /** Such as `72 % of keptBytesMax`. */
@@ -80,11 +90,13 @@ export function orRaiseLimit(
   { setting, max }: Capacity['limits'][number],
   ledgerBytesMax: number | undefined,
 ): string {
+  if (setting === PEOPLE_VOTES) return `${otherwise}, or put less data into each`;
   return orRaise(otherwise, setting as keyof Settings, { settings: { [setting]: max }, ledgerBytesMax });
 }
 
 function howToUseLess(fleet: string, setting: string): string {
   if (setting === 'requestKeysMax') return 'send fewer and larger requests, shorten the windows of keys';
-  if (setting === 'proposalsOpenMax') return `decide the open proposals (${commandText(fleet, 'proposals')})`;
+  if (setting === 'proposalsOpenMax' || setting === PEOPLE_VOTES)
+    return `decide the open proposals (${commandText(fleet, 'proposals')})`;
   return `let open tasks end, or cancel some (${commandText(fleet, 'tasks --status open')})`;
 }

@@ -31,6 +31,7 @@ export function emptyState(): FleetState {
     keysByRecipient: new Map(),
     keysByType: new Map(),
     openRuns: new Map(),
+    peopleVotes: { open: 0, bytes: 0, awaitingAgents: 0 },
     ended: new IdSet(),
     failed: new IdSet(),
     runs: new IdSet(),

@@ -17,6 +17,7 @@ import { NewerFormat } from '../formats/format.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import { linkKeys } from '../keys/key-lifetimes.ts';
+import { peopleVotesIn } from '../votes/open-votes.ts';
 import { indexRuns } from '../schedules/open-runs.ts';
 import { restoreFeatureState, saveFeatureState } from './models.ts';
 import {
@@ -52,7 +53,7 @@ export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 type SnapshotFields = Record<
   | Exclude<
       keyof FleetState,
-      'format' | 'keysByWork' | 'keysByRecipient' | 'keysByType' | 'openRuns' | 'bytes'
+      'format' | 'keysByWork' | 'keysByRecipient' | 'keysByType' | 'openRuns' | 'peopleVotes' | 'bytes'
     >
   | 'v'
   | 'lastHash',
@@ -127,7 +128,7 @@ export function completed(records: Records, bytes?: KeptBytes): FleetState {
   checkReferences(records);
   linkKeys(records);
   indexRuns(records);
-  return { ...records, bytes: bytes ?? measured(records) };
+  return { ...records, peopleVotes: peopleVotesIn(records), bytes: bytes ?? measured(records) };
 }
 
 function stateIn(field: (name: keyof Snapshot) => Fields, format: number, readTask: typeof taskIn): Records {
@@ -156,6 +157,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number, readTa
     keysByRecipient: new Map(),
     keysByType: new Map(),
     openRuns: new Map(),
+    peopleVotes: { open: 0, bytes: 0, awaitingAgents: 0 },
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= introducedIn.failedRetention ? field('failed').texts<TaskId>() : []),
     runs: new IdSet(format >= introducedIn.runRetention ? field('runs').texts<TaskId>() : []),

@@ -20,6 +20,9 @@ import { remindersKeyOf } from './reminders.ts';
 import { owesCleanup } from './cleanup-terms.ts';
 import { refusalOfChoice, type CleanupChoice } from './held-cancellations.ts';
 import { isSkippedAfterHook, type DespiteHook } from './hook-retries.ts';
+import { requestLike } from '../votes/ask-again.ts';
+import { limitOfOpenVotes } from '../votes/open-votes.ts';
+import type { ProposalRequest } from '../votes/proposal-request.ts';
 import { tryEarly } from './early-tries.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
@@ -90,21 +93,20 @@ export function isLastStep(changed: number, { askAgain }: AskAgain): boolean {
 }
 
 /**
- * The tasks for one step with `askAgain`: as many as `proposalsOpenMax` admits, and as fill one entry, since each new vote copies a
- * payload. The others stay selected for a later step. If none fits, it returns the first, whose retry then says what is in the way.
+ * The tasks for one step with `askAgain`: as many as the limits on open votes admit, and as fill one entry, since each new vote copies
+ * a payload. The others stay selected for a later step. If none fits, it returns the first, whose retry then says what is in the way.
  */
-export function fittingNewVotes(
-  { state, settings }: DecisionContext,
-  ids: readonly TaskId[],
-): readonly TaskId[] {
-  let votesLeft = Math.max(0, settings.proposalsOpenMax - state.counts.proposals.open);
+export function fittingNewVotes(context: DecisionContext, ids: readonly TaskId[]): readonly TaskId[] {
+  const { state, settings } = context;
+  let admitted: readonly ProposalRequest[] = [];
   let bytesLeft = settings.entryBytesMax;
   const fitting: TaskId[] = [];
   for (const id of ids) {
     const votes = votesToAskAgain(state, present(state.tasks.peek(id), 'task ', id));
-    if (votes.length > votesLeft) continue;
+    const all = admitted.concat(votes.map(requestLike));
+    if (limitOfOpenVotes(context, all) !== null) continue;
     fitting.push(id);
-    votesLeft -= votes.length;
+    admitted = all;
     bytesLeft -= sumOf(votes, ({ bytes }) => bytes);
     if (bytesLeft <= 0) break;
   }

@@ -7,6 +7,7 @@ import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
 import { ballotBytes } from '../base/proposal.ts';
 import { proposalBytes } from '../base/proposal-fields.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { countPeopleVote } from './open-votes.ts';
 import { given } from '../base/fields.ts';
 
 export type ProposalEvent = EventOf<'proposal.opened' | 'ballot.cast' | 'proposal.decided'>;
@@ -38,6 +39,7 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
       state.bytes.kept += proposal.bytes;
       state.proposalsCreated += 1;
       state.counts.proposals[status] += 1;
+      countPeopleVote(state.peopleVotes, proposal, 1);
       break;
     }
     case 'ballot.cast': {
@@ -54,14 +56,17 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
         ...(team !== undefined && { team }),
         ...(seat !== undefined && { agent: voter, ...given({ choice }) }),
       };
+      countPeopleVote(state.peopleVotes, proposal, -1);
       ballots.set(key, ballot);
       const bytes = ballotBytes(key, ballot);
       proposal.bytes += bytes;
       state.bytes.kept += bytes;
+      countPeopleVote(state.peopleVotes, proposal, 1);
       break;
     }
     case 'proposal.decided': {
       const proposal = present(known, from.what);
+      countPeopleVote(state.peopleVotes, proposal, -1);
       state.counts.proposals[proposal.status] -= 1;
       state.counts.proposals[status] += 1;
       proposal.status = status;
@@ -84,10 +89,17 @@ export function applyElectorate(state: FleetState, { id, electorate }: EventOf<'
     proposal.status === 'open' && awaitsElectorate === true,
     `${id} takes an electorate, and awaits none`,
   );
+  change(state, proposal, { spec: { ...spec, electorate } });
+}
+
+/** Replaces these fields, and keeps the totals. */
+function change(state: FleetState, proposal: Proposal, fields: Partial<Proposal>): void {
   const { bytes } = proposal;
-  proposal.spec = { ...spec, electorate };
+  countPeopleVote(state.peopleVotes, proposal, -1);
+  Object.assign(proposal, fields);
   proposal.bytes = proposalBytes(proposal);
   state.bytes.kept += proposal.bytes - bytes;
+  countPeopleVote(state.peopleVotes, proposal, 1);
 }
 
 export function applySeatError(
@@ -99,14 +111,10 @@ export function applySeatError(
     proposal.status === 'open' && !proposal.ballots.has(seat),
     `seat ${seat} of ${id} fails, and is not open`,
   );
-  const { seatErrors = [], bytes } = proposal;
+  const { seatErrors = [] } = proposal;
   const count = (seatErrors.find((each) => each.seat === seat)?.count ?? 0) + 1;
-  proposal.seatErrors = [
-    ...seatErrors.filter((each) => each.seat !== seat),
-    { seat, agent, message, at: state.at, count },
-  ];
-  proposal.bytes = proposalBytes(proposal);
-  state.bytes.kept += proposal.bytes - bytes;
+  const others = seatErrors.filter((each) => each.seat !== seat);
+  change(state, proposal, { seatErrors: [...others, { seat, agent, message, at: state.at, count }] });
 }
 
 export function dropProposal({ proposals, decided, counts, bytes }: FleetState, id: ProposalId): void {

@@ -13,7 +13,7 @@ import type { ProposalRequest } from './proposal-request.ts';
 import { hasFleet } from './people.ts';
 
 /** The same question with as much time. Where the fleet votes, the electorate is the voters that are alive now. */
-function requestLike({ spec, openedAt }: Proposal): ProposalRequest {
+export function requestLike({ spec, openedAt }: Proposal): ProposalRequest {
   const { type, description, data, proposer, quorum, weighting, people } = spec;
   return {
     type,

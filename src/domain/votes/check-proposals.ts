@@ -6,6 +6,7 @@ import { isGate, type FleetState } from '../base/state.ts';
 import { outcomeNow } from './people.ts';
 import type { Proposal } from '../base/proposal.ts';
 import { proposalBytes } from '../base/proposal-fields.ts';
+import { peopleVotesIn } from './open-votes.ts';
 import { choiceProblem, votersOf } from './panel.ts';
 
 export function checkProposal(state: FleetState, proposal: Proposal, check: InvariantCheck): void {
@@ -74,6 +75,11 @@ export function checkDecided(state: FleetState, check: InvariantCheck): void {
   );
   const decisions = [...state.decided].map((id) => state.proposals.get(id)?.decidedAt ?? 0);
   check(isAscending(decisions), `decided proposals are out of order: ${decisions.join(', ')}`);
+}
+
+export function checkPeopleVotes(state: FleetState, check: InvariantCheck): void {
+  const [recorded, counted] = [JSON.stringify(state.peopleVotes), JSON.stringify(peopleVotesIn(state))];
+  check(recorded === counted, `the votes of people are recorded as ${recorded}, and counted as ${counted}`);
 }
 
 /** Why the ballots do not support this decision, or null. */

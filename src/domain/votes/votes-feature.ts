@@ -3,7 +3,7 @@ import type { Feature, TimerSource } from '../base/feature.ts';
 import { restartWindowsOf, remember } from '../keys/key-lifetimes.ts';
 import type { ProposalId } from '../base/ids.ts';
 import { applyElectorate, applyProposal, applySeatError, dropProposal } from './apply-proposal.ts';
-import { checkDecided, checkProposal, tallyProblem } from './check-proposals.ts';
+import { checkDecided, checkPeopleVotes, checkProposal, tallyProblem } from './check-proposals.ts';
 import { expireProposal, settle } from './decide-proposals.ts';
 import { relateDecided } from '../workflows/apply-relations.ts';
 import { awaitedUntil } from './restart-wait.ts';
@@ -73,6 +73,7 @@ export const votesFeature: Feature<'votes'> = {
   checkState: (state, check) => {
     for (const proposal of state.proposals.values()) checkProposal(state, proposal, check);
     checkDecided(state, check);
+    checkPeopleVotes(state, check);
   },
   checkChanges: (state, check, { proposals }) => {
     for (const id of proposals) {

@@ -58,7 +58,7 @@ export const metricList = {
   ),
   conclave_capacity_used_ratio: gauge(
     'fleet',
-    'Share of a limit that is in use, without the ended tasks that can be evicted: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
+    'Share of a limit that is in use, without the ended tasks that can be evicted: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax, peopleVotesBytes',
     'setting',
   ),
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has capacity'),

@@ -258,7 +258,10 @@ describe('in bulk', () => {
   });
 
   test('it waits for its turn under proposalsOpenMax, and asks for each task once', async () => {
-    const site = await siteOf({ settings: { proposalsOpenMax: 2 } });
+    const site = await siteOf({
+      settings: { proposalsOpenMax: 2 },
+      definition: { approval: { panel: ['judge'], timeoutMs: approval.timeoutMs } },
+    });
     await expire(site, [1, 2, 3, 4, 5]);
     const retried = site.fleet.retryMany({ all: true }, { askAgain });
     await site.until(() => site.open().length > 0);

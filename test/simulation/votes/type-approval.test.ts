@@ -196,12 +196,15 @@ test.each([1_000, 100_000])('agents vote on the whole payload of %i bytes', asyn
 });
 
 test('tasks beyond proposalsOpenMax wait for their turn without using a retry', async () => {
-  const site = await siteOf({ settings: { proposalsOpenMax: 1 } });
+  const site = await siteOf({
+    settings: { proposalsOpenMax: 1 },
+    definition: { approval: { panel: ['judge'] } },
+  });
   await site.fleet.submitMany([1, 2].map((payload) => ({ ...job, payload, maxRetries: 0 })));
   await site.pass(3 * SECOND);
-  await site.decide('approve');
-  expect(site.wiped).toEqual([1]);
-  await site.decide('approve');
+  expect(site.open()).toHaveLength(1);
+  await site.worker([], { id: 'judge', capabilities: ['judge'], vote: () => 'approve' });
+  await site.pass(10 * SECOND);
   expect(site.wiped).toEqual([1, 2]);
 });
 

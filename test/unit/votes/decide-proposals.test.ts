@@ -1,5 +1,7 @@
 /** Proposals and ballots. */
 import { describe, expect, it } from 'vitest';
+import { capacityOf, fullFleet } from '../../../src/domain/capacity/fullness.ts';
+import { peopleVotesIn } from '../../../src/domain/votes/open-votes.ts';
 import {
   decideDeath,
   decideDrain,
@@ -153,6 +155,39 @@ describe('a proposal', () => {
     fleet.propose();
     const verdict = decidePropose(fleet, proposalOf(request), { key: 'k', digest: 'd' });
     expect(refusalOf(verdict)).toBe(code);
+  });
+
+  const people = { names: ['alice'], approvals: 1 };
+  const ofPeople = { people, hasFleet: false };
+  const verdictOn = (fleet, request) => decidePropose(fleet, proposalOf(request), { key: 'k', digest: 'd' });
+
+  it('of people is bounded by bytes and not by number, and blocks no vote of agents', () => {
+    const fleet = new Harness({ proposalsOpenMax: 2, keptBytesMax: 500_000 });
+    fleet.join('a');
+    const expense = { ...ofPeople, data: 'x'.repeat(10_000) };
+    const ids = Array.from({ length: 10 }, () => fleet.propose(expense));
+    expect(refusalOf(verdictOn(fleet, expense))).toBe('LIMIT_REACHED');
+    expect(fullFleet('f', capacityOf(fleet.state, fleet.settings, 0)).names).toEqual(['peopleVotesBytes']);
+    fleet.propose();
+    fleet.propose();
+    expect(refusalOf(verdictOn(fleet, {}))).toBe('LIMIT_REACHED');
+    const ballot = { proposal: ids[0], voter: 'alice', by: 'person', decision: 'approve', reason: null };
+    accept(decideBallot(fleet, ballot));
+    accept(verdictOn(fleet, expense));
+    expect(fleet.state.peopleVotes).toEqual(peopleVotesIn(fleet.state));
+  });
+
+  it('of people and agents counts until its agents have decided, and only against its like', () => {
+    const fleet = new Harness({ proposalsOpenMax: 1 });
+    fleet.join('a');
+    const approve = (proposal) =>
+      accept(decideBallot(fleet, { proposal, voter: 'a', by: 'agent', decision: 'approve', reason: null }));
+    const first = fleet.propose({ people });
+    expect(refusalOf(verdictOn(fleet, { people }))).toBe('LIMIT_REACHED');
+    approve(fleet.propose());
+    approve(first);
+    expect(fleet.proposal(first).status).toBe('open');
+    accept(verdictOn(fleet, { people }));
   });
 
   it('repeated with the same key returns the first one, and a different body is refused', () => {

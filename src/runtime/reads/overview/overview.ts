@@ -64,7 +64,7 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   const survey = surveyOf(sight.everybody, sight.announcements);
   const { members } = survey;
   const verb = isPast ? past : present;
-  const newest = { skip: 0, take: VOTES_COMPARED, order: 'newest' } as const;
+  const newest = { skip: 0, take: catalog.state.proposals.size + 1, order: 'newest' } as const;
   const proposals = catalog.proposals({ status: 'open' }, newest).items;
   const byDeadline = proposals.toSorted((a, b) => a.spec.deadlineAt - b.spec.deadlineAt);
   const standing: RowContext = {
@@ -151,7 +151,6 @@ function ledgerTimeOf(
 type VoteRow = OverviewView['votes'][number];
 
 const VOTES_SHOWN = 3;
-const VOTES_COMPARED = 10_000;
 const OUTSIDERS_MAX = 100;
 
 /** Cached until the next ballot, because an electorate may have thousands of voters. */

@@ -45,6 +45,7 @@ export function copyOf(state: FleetState): FleetState {
     keysByRecipient: mapped(state.keysByRecipient, (keys) => new Map(keys)),
     keysByType: mapped(state.keysByType, ({ keys, bytes }) => ({ keys: new Set(keys), bytes })),
     openRuns: mapped(state.openRuns, (ids) => new Set(ids)),
+    peopleVotes: { ...state.peopleVotes },
     ended: new IdSet(state.ended),
     failed: new IdSet(state.failed),
     runs: new IdSet(state.runs),

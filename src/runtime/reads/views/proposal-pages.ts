@@ -95,7 +95,7 @@ function choiceOf(state: FleetState, { status, voter, task, like }: ProposalsReq
 const DEADLINE_DIGITS = 16;
 const inboxKey = new RegExp(`^[01]\\d{${DEADLINE_DIGITS}}-\\w+$`);
 
-/** It sorts all open proposals for each page, which `proposalsOpenMax` bounds. */
+/** It sorts all open proposals for each page, whose number or bytes are bounded. */
 function inboxPage(
   catalog: Catalog,
   request: ProposalsRequest,
