@@ -3,6 +3,13 @@ import { of, type Mutant } from './mutant.ts';
 
 export const approvals: readonly Mutant[] = [
   {
+    breaks: 'the last voter that is up decides alone',
+    file: 'src/domain/votes/kept-places.ts',
+    find: 'successor === undefined && profile.retired !== true',
+    replace: 'false',
+    tests: of('simulation/votes/kept-places', 'after a %s, the last voter does not decide alone'),
+  },
+  {
     breaks: 'votes that wait for people block those of agents',
     file: 'src/domain/votes/open-votes.ts',
     find: 'state.counts.proposals.open - open',

@@ -17,6 +17,8 @@ export interface Voter {
   readonly id: string;
   /** In integer thousandths of a vote. */
   readonly weight: number;
+  /** The agent had gone when the electorate was taken. It is not asked, and its place is filled or lapses. */
+  readonly isKept?: true;
 }
 
 /** People who must approve, by name or as members of a team. An agent with the same name is a different voter. */
@@ -66,7 +68,7 @@ export interface ProposalSpec extends ProposalOptions {
   readonly weighting: Weighting;
   /** Ledger time by which the proposal is decided. */
   readonly deadlineAt: number;
-  /** Fixed once it is taken. Empty if only people or a panel decide. */
+  /** Once it is taken, only the place of a voter that has gone can change. Empty if only people or a panel decide. */
   readonly electorate: readonly Voter[];
   /** The agents vote, and the electorate is yet to be taken. */
   readonly awaitsElectorate?: true;
@@ -94,7 +96,7 @@ export interface Ballot {
 }
 
 export interface Proposal {
-  /** Replaced when a late electorate is taken. */
+  /** Replaced when its electorate is taken late, or changes. */
   spec: ProposalSpec;
   readonly openedAt: number;
   status: ProposalStatus;

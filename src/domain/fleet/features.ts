@@ -8,6 +8,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
 import { pausesFeature } from '../pauses/pauses-feature.ts';
 import { statechartsFeature } from '../statecharts/statecharts-feature.ts';
+import { votersFeature } from '../votes/voters-feature.ts';
 import { votesFeature } from '../votes/votes-feature.ts';
 import type { AppliedChanges, InvariantCheck, Feature, TimerSource } from '../base/feature.ts';
 import type { FeatureEventFields, FeatureName } from './models.ts';
@@ -85,6 +86,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
 
 const features = Object.values({
   votes: votesFeature,
+  voters: votersFeature,
   pauses: pausesFeature,
   limits: limitsFeature,
   statecharts: statechartsFeature,

@@ -7,6 +7,7 @@ import type { Fields } from '../base/fields.ts';
 import { FORMAT_FLOOR, type NamedFormat } from '../base/format-table.ts';
 import { pausesModel } from '../pauses/pauses-model.ts';
 import { statechartsModel } from '../statecharts/statecharts-model.ts';
+import { votersModel } from '../votes/voters-model.ts';
 import { votesModel } from '../votes/votes-model.ts';
 import type { EventRow } from '../base/feature-model.ts';
 import type { StatePart } from '../base/state-parts.ts';
@@ -38,6 +39,7 @@ import { settingsModel } from '../settings/settings-model.ts';
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
   votes: votesModel,
+  voters: votersModel,
   pauses: pausesModel,
   limits: limitsModel,
   statecharts: statechartsModel,

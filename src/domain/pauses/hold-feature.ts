@@ -16,6 +16,7 @@ export function endHold(state: FleetState): void {
   if (state.format >= introducedIn.resumedVotes)
     for (const proposal of state.proposals.values())
       if (proposal.status === 'open') proposal.resumedAt = state.at;
+  for (const [id, place] of state.keptPlaces) state.keptPlaces.set(id, { ...place, since: state.at });
   // A task that is cleaning up is never compressed.
   for (const task of state.tasks.uncompressed()) {
     const cleanup = isEnded(task) ? undefined : task.durable?.cleanup;

@@ -92,6 +92,17 @@ export function applyElectorate(state: FleetState, { id, electorate }: EventOf<'
   change(state, proposal, { spec: { ...spec, electorate } });
 }
 
+export function applyElectorateChange(
+  state: FleetState,
+  { id, from, to }: EventOf<'electorate.changed'>,
+): void {
+  const proposal = present(state.proposals.get(id), `proposal ${id}`);
+  const { spec, status, ballots } = proposal;
+  assert(status === 'open' && !ballots.has(from), `the place of ${from} in ${id} changes, and is not open`);
+  const electorate = spec.electorate.flatMap((each) => (each.id === from ? (to ?? []) : each));
+  change(state, proposal, { spec: { ...spec, electorate } });
+}
+
 /** Replaces these fields, and keeps the totals. */
 function change(state: FleetState, proposal: Proposal, fields: Partial<Proposal>): void {
   const { bytes } = proposal;

@@ -12,7 +12,7 @@ import { openProposal, refusalOf } from './decide-proposals.ts';
 import type { ProposalRequest } from './proposal-request.ts';
 import { hasFleet } from './people.ts';
 
-/** The same question with as much time. Where the fleet votes, the electorate is the voters that are alive now. */
+/** The same question with as much time. Where the fleet votes, the electorate is taken anew. */
 export function requestLike({ spec, openedAt }: Proposal): ProposalRequest {
   const { type, description, data, proposer, quorum, weighting, people } = spec;
   return {
@@ -52,7 +52,8 @@ export function emitRetry(context: DecisionContext, task: Task, retry: EventOf<'
     context.emit(retry);
     return;
   }
-  const voters = hasFleet(expired.spec) ? context.state.members.size : 0;
+  const { members, keptPlaces } = context.state;
+  const voters = hasFleet(expired.spec) ? members.size + keptPlaces.size : 0;
   context.mayBreak?.(expired.bytes + voters * bytesInEntry.namedVoter);
   const displaced = task.expiredVotes?.at(-EXPIRED_VOTES_KEPT);
   context.emit({ ...retry, proposal: openProposal(context, requestLike(expired), task.spec.id).id });

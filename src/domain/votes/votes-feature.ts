@@ -2,7 +2,13 @@
 import type { Feature, TimerSource } from '../base/feature.ts';
 import { restartWindowsOf, remember } from '../keys/key-lifetimes.ts';
 import type { ProposalId } from '../base/ids.ts';
-import { applyElectorate, applyProposal, applySeatError, dropProposal } from './apply-proposal.ts';
+import {
+  applyElectorate,
+  applyElectorateChange,
+  applyProposal,
+  applySeatError,
+  dropProposal,
+} from './apply-proposal.ts';
 import { checkDecided, checkPeopleVotes, checkProposal, tallyProblem } from './check-proposals.ts';
 import { expireProposal, settle } from './decide-proposals.ts';
 import { relateDecided } from '../workflows/apply-relations.ts';
@@ -31,6 +37,9 @@ const restartWaits: TimerSource = {
   changedBy: {
     'ballot.cast': ({ id }) => id,
     'proposal.decided': ({ id }) => id,
+    'electorate.changed': ({ id }) => id,
+    'voter.left': 'all',
+    'voter.dropped': 'all',
     'member.left': 'all',
     'member.died': 'all',
     'work.resumed': 'all',
@@ -55,6 +64,7 @@ export const votesFeature: Feature<'votes'> = {
     },
     'ballot.cast': (state, event, charts) => applyProposal(state, event, charts.proposal),
     'electorate.taken': applyElectorate,
+    'electorate.changed': applyElectorateChange,
     'seat.failed': applySeatError,
     'proposal.decided': (state, event, charts) => {
       applyProposal(state, event, charts.proposal);

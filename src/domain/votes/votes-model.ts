@@ -1,6 +1,7 @@
 /** The events and state of proposals, which include the approvals of tasks. */
 import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column, type RowCodec } from '../base/rows.ts';
 import { counter, orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId } from '../base/ids.ts';
@@ -39,6 +40,8 @@ export interface VoteEvents {
     readonly choice?: string;
   };
   'electorate.taken': { readonly id: ProposalId; readonly electorate: readonly Voter[] };
+  /** The place of a voter that has gone is filled by `to`, or else removed. */
+  'electorate.changed': { readonly id: ProposalId; readonly from: string; readonly to?: Voter };
   /** The vote function of this agent has failed. The seat stays open. Outside panels, `seat` is the agent's id. */
   'seat.failed': {
     readonly id: ProposalId;
@@ -84,7 +87,9 @@ const flatRow = rowOf<ProposalSpec & Omit<Proposal, 'spec' | 'bytes'>>('a propos
   quorum: column.number,
   weighting: column.oneOf(weightings),
   deadlineAt: column.number,
-  electorate: column.rows(rowOf<Voter>('a voter', { id: column.text(), weight: column.count })),
+  electorate: column.rows(
+    rowOf<Voter>('a voter', { id: column.text(), weight: column.count, isKept: column.added() }),
+  ),
   outsiders: column.texts,
   people: column.rowOrNull(
     rowOf<People>('the people of a proposal', {
@@ -151,6 +156,16 @@ export const votesModel = defineModel<VoteEvents, VoteState>()({
         tone: 'plain',
         text: `a vote has got ${counted(electorate.length, 'voter')}`,
         detail: null,
+      }),
+    },
+    'electorate.changed': {
+      about: 'proposal',
+      kind: null,
+      format: formatFor.keptPlaces,
+      describe: ({ from, to }) => ({
+        tone: 'plain',
+        text: to === undefined ? `a vote no longer waits for ${from}` : `${to.id} has joined a vote`,
+        detail: to === undefined || to.id === from ? null : `in place of ${from}`,
       }),
     },
     'seat.failed': {

@@ -56,6 +56,7 @@ import { hasSameFields } from '../../lib/same-fields.ts';
 import { replaceSettings } from '../../domain/settings/settings.ts';
 import { leaderSettingsOf } from './leader-settings.ts';
 import { SampleWatch } from './watches/sample-watch.ts';
+import { VoterWatch } from './watches/voter-watch.ts';
 import { LateElectorates } from './watches/late-electorates.ts';
 import { lateRepeatLog } from './requests/late-repeats.ts';
 
@@ -71,6 +72,7 @@ export class Leader {
   readonly requestQueue: RequestQueue;
   readonly gate: Gate;
   readonly samples: SampleWatch;
+  readonly voters: VoterWatch;
   readonly retention: LeaderRetention;
   readonly archiver: Archiver;
   readonly capacityWatch: CapacityWatch;
@@ -103,6 +105,7 @@ export class Leader {
     this.#announcements = announcementsIn(options.roster);
     const { state } = options.replica;
     this.samples = new SampleWatch(this, state);
+    this.voters = new VoterWatch(this, state);
     this.committer = new Committer({
       ...options,
       onApplied: (event) => this.#applied(event),
@@ -392,6 +395,7 @@ export class Leader {
     this.#ownStarts.observe(event);
     this.#sources.observe(event);
     this.samples.observe(event);
+    this.voters.observe(event);
     this.#hangWatch.observe(event);
     if (event.type === 'task.attemptFailed' && event.isPatient === true) {
       this.#failureLog ??= new FailureLog(this.state, this.options);
@@ -449,6 +453,7 @@ export class Leader {
     this.whileLeading('placing', () => {
       if (this.requestQueue.isSettling) return;
       this.samples.review();
+      this.voters.review();
       this.retention.visitOverdueKeys();
       const context = this.context();
       this.values.trimLogs(context);

@@ -1,6 +1,7 @@
 /** Why does this task wait? The answers come from the scheduler's three questions, and `explain-text.ts` puts them into words. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { People } from '../../base/events.ts';
+import type { AgentId } from '../../base/ids.ts';
 import { currentAttempt, isEnded, type FleetState, type Proposal, type Task } from '../../base/state.ts';
 import { capacityWaitOf } from '../../capacity/capacity-wait.ts';
 import { groupOf } from '../../limits/scopes.ts';
@@ -98,7 +99,9 @@ function ballotsOf(state: FleetState, task: Task): BallotCounts | null {
     .filter(({ id }) => !proposal.ballots.has(id))
     .map(({ id }) => id);
   const obstacle =
-    proposal.spec.awaitsElectorate === true ? ` (${NO_VOTER})` : emptySeatsText(state, proposal);
+    proposal.spec.awaitsElectorate === true
+      ? ` (${NO_VOTER})`
+      : emptySeatsText(state, proposal) || keptPlacesText(state, proposal);
   return {
     id,
     ...counts,
@@ -108,6 +111,13 @@ function ballotsOf(state: FleetState, task: Task): BallotCounts | null {
     people: people === null ? null : askedPeople(people, proposal),
     deadlineAt,
   };
+}
+
+function keptPlacesText({ keptPlaces }: FleetState, { spec, ballots }: Proposal): string {
+  const gone = spec.electorate.find(({ id }) => keptPlaces.has(id as AgentId) && !ballots.has(id));
+  return gone === undefined
+    ? ''
+    : ` (${gone.id} has gone, and keeps its place for ten minutes unless you remove it)`;
 }
 
 function askedPeople(people: People, { spec, peopleBallots }: Proposal): AskedPeople {

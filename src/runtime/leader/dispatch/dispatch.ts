@@ -9,7 +9,14 @@ import { isElector } from '../../../domain/votes/decide-proposals.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
-import { attemptKey, currentAttempt, isPresent, type Member, type Task } from '../../../domain/base/state.ts';
+import {
+  attemptKey,
+  currentAttempt,
+  isPresent,
+  type Member,
+  type Proposal,
+  type Task,
+} from '../../../domain/base/state.ts';
 import { contentTypes, encode, type Format } from '../../../wire/encoding/codec.ts';
 import {
   CANCELLED,
@@ -141,6 +148,9 @@ export class Dispatch {
         break;
       case 'electorate.taken':
         this.#askForVotes(event.id);
+        break;
+      case 'electorate.changed':
+        this.#askElector(event.to?.id as AgentId | undefined, this.#options.state.proposals.get(event.id));
         break;
       case 'seat.failed':
         this.#seating.failed(event);
@@ -347,12 +357,15 @@ export class Dispatch {
 
   /** A rejoining agent is asked again, because its outbox was deleted when it left or died. */
   #askForVotesOf(id: AgentId): void {
-    for (const proposal of this.#options.state.proposals.values()) {
-      const { status, spec, ballots } = proposal;
-      if (status !== 'open' || ballots.has(id) || !isElector(spec, id)) continue;
-      this.#box(id).vote.set(spec.id, { id: spec.id });
-      this.#silentVoters.asked(proposal);
-    }
+    for (const proposal of this.#options.state.proposals.values()) this.#askElector(id, proposal);
+  }
+
+  #askElector(id: AgentId | undefined, proposal: Proposal | undefined): void {
+    if (id === undefined || proposal?.status !== 'open') return;
+    const { spec, ballots } = proposal;
+    if (ballots.has(id) || !isElector(spec, id)) return;
+    this.#box(id).vote.set(spec.id, { id: spec.id });
+    this.#silentVoters.asked(proposal);
   }
 
   #box(id: AgentId): Outbox {

@@ -10,8 +10,8 @@ const REPEAT_MS = VOTER_SILENCE_MS + 15_000;
 
 /** The present voters of the electorate that have no ballot. */
 export function awaitedVoters({ members }: FleetState, { spec, ballots }: Proposal): AgentId[] {
-  return spec.electorate.flatMap(({ id }) => {
-    const member = members.get(id as AgentId);
+  return spec.electorate.flatMap(({ id, isKept }) => {
+    const member = isKept === true ? undefined : members.get(id as AgentId);
     return member === undefined || !isPresent(member) || ballots.has(id) || spec.outsiders.includes(id)
       ? []
       : member.id;

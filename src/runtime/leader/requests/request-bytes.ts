@@ -37,9 +37,12 @@ export function bytesOfTasks(
   return approvals.length === 0 ? bytes : bytes + bytesOfProposals(approvals, state);
 }
 
-export function bytesOfProposals(proposals: readonly ProposalRequest[], { members }: FleetState): number {
+export function bytesOfProposals(
+  proposals: readonly ProposalRequest[],
+  { members, keptPlaces }: FleetState,
+): number {
   const alive = [...members.values()].filter(({ status }) => status === 'alive');
-  const fleetBytes = bytesOfVoters(alive.map(({ id }) => id));
+  const fleetBytes = bytesOfVoters(alive.map(({ id }) => id)) + keptPlaces.size * bytesInEntry.namedVoter;
   let bytes = 0;
   for (const proposal of proposals) {
     bytes += bytesInEntry.proposal + encode(proposal, 'msgpack').length;

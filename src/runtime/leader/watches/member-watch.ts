@@ -26,6 +26,7 @@ export interface WatchingLeader extends Reconciler {
   readonly directives: Directives;
   readonly placement: Placement;
   readonly samples: { announced(): void };
+  readonly voters: { announced(id: AgentId): void };
   readonly phase: Phase;
   /** Calls `run` only in the `leading` phase. An exception ends the term. */
   whileLeading(what: string, run: () => void): void;
@@ -161,6 +162,7 @@ export class MemberWatch {
     if (this.#announced.get(id) === announced) return;
     this.#announced.set(id, announced);
     this.#leader.samples.announced();
+    this.#leader.voters.announced(id);
     this.#leader.placement.touch(id);
     this.#leader.dispatch.release(id);
     const member = presentMember(this.#leader.state, heartbeat);

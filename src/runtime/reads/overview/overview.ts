@@ -4,6 +4,7 @@
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { divergedTypes } from '../../../domain/divergence/diverged-problem.ts';
+import type { ProposalSpec } from '../../../domain/base/proposal.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import { past, present } from '../../../lib/tense.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
@@ -153,8 +154,11 @@ type VoteRow = OverviewView['votes'][number];
 const VOTES_SHOWN = 3;
 const OUTSIDERS_MAX = 100;
 
-/** Cached until the next ballot, because an electorate may have thousands of voters. */
-const counted = new WeakMap<Proposal, { readonly ballots: number; readonly tally: Tally }>();
+/** Cached until the next ballot or change of voters, because an electorate may have thousands of voters. */
+const counted = new WeakMap<
+  Proposal,
+  { readonly ballots: number; readonly spec: ProposalSpec; readonly tally: Tally }
+>();
 
 function voteRow(proposal: Proposal): VoteRow {
   const { spec, openedAt } = proposal;
@@ -174,10 +178,10 @@ function voteRow(proposal: Proposal): VoteRow {
 }
 
 function tallyOf(proposal: Proposal): Tally {
-  const { ballots } = proposal;
+  const { ballots, spec } = proposal;
   const known = counted.get(proposal);
-  if (known?.ballots === ballots.size && ballots.size > 0) return known.tally;
+  if (known?.ballots === ballots.size && known.spec === spec && ballots.size > 0) return known.tally;
   const made = tallyInVotes(shownTally(proposal));
-  counted.set(proposal, { ballots: ballots.size, tally: made });
+  counted.set(proposal, { ballots: ballots.size, spec, tally: made });
   return made;
 }
