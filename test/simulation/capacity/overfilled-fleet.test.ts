@@ -37,7 +37,7 @@ async function shop({ seed = 1, slots = SLOTS } = {}) {
   const run = async ({ payload: { id, kind } }, context) => {
     await context.step('charge', () => void effects.charged.add(id));
     try {
-      await between[kind](context, id);
+      await (kind === 'overnight' ? context.sleep('night', 200 * MINUTE) : between[kind](context, id));
       await context.step('ship', () => void effects.shipped.add(id));
     } catch (error) {
       await context.step('refund', () => void effects.refunded.add(id));
@@ -111,6 +111,19 @@ test('a backlog is shipped although its first deferrals alone use up the reserve
   const accepted = await fill(() => 'nothing');
   await worker('ada');
   expect(await drain()).toBeGreaterThan(RESERVE_END);
+  expect(shipped.size).toBe(accepted.length);
+});
+
+test('cold workflows that fill the fleet and wake together are shipped', async () => {
+  const { fleet, fill, worker, drain, pass, shipped } = await shop();
+  await worker('ada');
+  const accepted = await fill(() => 'overnight');
+  await pass(30 * MINUTE);
+  expect((await fleet.tasks({ status: 'suspended' })).total).toBe(accepted.length);
+  await fleet.pause('type:order');
+  await pass(200 * MINUTE);
+  await fleet.resume('type:order');
+  expect(await drain()).toBeLessThan(DEFAULT_RESERVE_END);
   expect(shipped.size).toBe(accepted.length);
 });
 
