@@ -157,15 +157,17 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     const page = await open(address);
     const form = regionOf(page, 'Call a method');
     const press = () => form.getByRole('button', { name: 'Call' }).click();
-    const unanswered = form.getByText('no answer yet');
+    const unanswered = form.getByRole('button', { name: /^(Wait for it|Show its outcome)$/ });
     const call = async (method: string, argument: string, shown: RegExp): Promise<void> => {
       await form.getByLabel('Method').fill(method);
       await form.getByLabel('Argument').fill(argument);
+      await press();
       // On a slow machine, any call may need a second wait.
-      do {
-        await press();
+      for (;;) {
         await form.getByText(shown).or(unanswered).waitFor();
-      } while (!(await form.getByText(shown).isVisible()));
+        if (await form.getByText(shown).isVisible()) return;
+        await unanswered.click();
+      }
     };
     await call('deposit', '{', /^The argument/);
     await call('deposit', '7', /^57$/);
@@ -174,7 +176,7 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await call('withdraw', '{"amount":70}', /insufficient funds/);
     await actor.call('deposit', 10);
     await call('withdraw', '{"amount":70}', /^4$/);
-    // It outlasts the form's wait, and the second press must not withdraw again.
+    // It outlasts the form's wait, and the second wait must not withdraw again.
     await call('withdraw', '{"amount":1,"holdMs":5500}', /^3$/);
     expect(await actor.call('deposit', 0)).toBe(3);
   });

@@ -475,9 +475,13 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     const logOut = page.getByRole('button', { name: 'Log out reader' });
     await logOut.waitFor();
     page.once('domcontentloaded', () => (isLoggingOut = false));
+    const address = page.url();
     isLoggingOut = true;
     await logOut.click();
     await logIn(grace.token);
+    await page.getByRole('button', { name: 'Log out grace' }).waitFor();
+    expect(new URL(page.url()).hash).toBe('#/overview');
+    await page.goto(address);
     await cancel.click();
     await page.getByRole('button', { name: 'Cancel the task' }).click();
     await page.getByRole('complementary', { name: 'echo guarded' }).getByText('cancelled').first().waitFor();

@@ -330,6 +330,22 @@ describe.skipIf(hasNoBrowser)('an action in the console', () => {
     },
   ];
 
+  const forms = [
+    { name: 'submit a task', fill: typing('Type', 'echo'), other: typing('Type', 'boom') },
+    {
+      name: 'send a message',
+      fill: typing('Message', '{"type":"paid"}'),
+      other: typing('Message', '{"type":"late"}'),
+    },
+    { name: 'send an event', fill: typing('Event', 'ring'), other: typing('Event', 'knock') },
+    { name: 'call a method', fill: typing('Method', 'deposit'), other: typing('Method', 'other') },
+    {
+      name: 'open a vote',
+      fill: actions.find(({ name }) => name === 'open a vote').fill,
+      other: typing('Type', 'other'),
+    },
+  ];
+
   const lastEntry = async (): Promise<number> =>
     (await call<{ as_of: { sequence: number } }>('status?consistent=true')).as_of.sequence;
   const kindsAfter = async (sequence: number): Promise<string[]> => {
@@ -366,7 +382,34 @@ describe.skipIf(hasNoBrowser)('an action in the console', () => {
     }
   });
 
-  test('a waiting call is only waited for, also between others, and a dropped one can be made again', async () => {
+  test.each(forms)('A with a lost response, B, and A again have three effects: $name', async (form) => {
+    const { name, other } = form;
+    const { prepare, buttons, effect } = actions.find((each) => each.name === name);
+    excuse(/ERR_FAILED/);
+    await join({ id: `worker-${(marks += 1)}`, tasks });
+    const mark = `mark-${(marks += 1)}x`;
+    const page = await open(`#/${await prepare(mark)}`);
+    const button = page
+      .locator('main')
+      .getByRole('button', { name: buttons[0], exact: true, disabled: false });
+    await page.route('**/coordination/**', async (route) => {
+      if (!isWrite(route.request())) return route.fallback();
+      await route.fetch();
+      return route.abort();
+    });
+    const before = await lastEntry();
+    for (const fill of [form.fill, other, form.fill]) {
+      await fill(page, mark);
+      await page.waitForTimeout(READING_MS);
+      const lost = page.waitForEvent('requestfailed', isWrite);
+      await button.click();
+      await lost;
+      await page.getByText('Trying again here is safe').waitFor();
+    }
+    expect((await kindsAfter(before)).filter((kind) => kind === effect)).toHaveLength(3);
+  });
+
+  test('a slow call is waited for, until another is sent or it has ended', async () => {
     excuse(/status of 409/);
     await join({ id: 'banker', tasks });
     const path = await actor('waiter', 'deposit');
@@ -375,19 +418,30 @@ describe.skipIf(hasNoBrowser)('an action in the console', () => {
     await page.route(/\/calls\?/, (route) =>
       route.continue({ url: route.request().url().replace(/\d+$/, '200') }),
     );
-    const press = async (method: string): Promise<void> => {
+    const press = async (method: string, number: number): Promise<void> => {
       await page.getByLabel('Method', { exact: true }).fill(method);
+      await page.waitForTimeout(READING_MS);
       await page.getByRole('button', { name: 'Call', exact: true, disabled: false }).click();
-      await page.getByText('The call is stored').waitFor();
+      await page.getByText(`The call is stored as call ${number}`).waitFor();
     };
-    const before = await lastEntry();
-    const calls = async () => (await kindsAfter(before)).filter((kind) => kind === 'task.messaged').length;
-    for (const method of ['hold', 'deposit', 'hold']) await press(method);
-    expect(await calls()).toBe(2);
+    await press('hold', 2);
+    await press('hold', 2);
+    await press('deposit', 3);
+    await page.getByLabel('Method', { exact: true }).fill('hold');
+    await page.getByText('Call 2 has the same input, and is still waiting').waitFor();
+    await page.reload();
+    await page.getByLabel('Method', { exact: true }).fill('deposit');
+    await page.getByText('Call 3 has the same input').waitFor();
+    await press('deposit', 4);
+    await page.getByText(/^call 4,/).waitFor();
     await call(`${path}/retry`, { skip: true, call: 2 });
-    await page.getByText('The call no longer waits').waitFor();
-    await press('hold');
-    expect(await calls()).toBe(3);
+    await page.getByRole('button', { name: 'Show its outcome' }).click();
+    await page.getByText(/^Result of the call of deposit at/).waitFor();
+    await page.unrouteAll();
+    await page.waitForTimeout(READING_MS);
+    await page.getByRole('button', { name: 'Call', exact: true, disabled: false }).click();
+    await page.getByText('Result of deposit').waitFor();
+    expect(await page.locator('.call-answer').innerText()).toMatch(/4$/);
   });
 
   test('a second tap on Confirm reaches nothing on a phone, and Back closes a question', async () => {

@@ -1,10 +1,10 @@
 /** The state of a user's action: whether it is in progress, its error, and the keys of its writes. */
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { errorMessage } from '../../lib/error-message.ts';
 import { Refusal, Unconfirmed, type Write } from '../api/request.ts';
-import { RequestKeys } from './request-keys.ts';
+import { Intention } from './intention.ts';
 
-/** Sends a write. Until an action with this write has succeeded, a repeat has the same key. */
+/** Sends a write. A repeat has the same key, until the action has succeeded or the form has sent something else. */
 export type Writer = <Answer>(...write: Write) => Promise<Answer>;
 
 export interface Acting {
@@ -15,6 +15,8 @@ export interface Acting {
   readonly fields: Readonly<Record<string, string>>;
   /** Does nothing while another action is in progress. */
   readonly act: (what: (change: Writer) => Promise<unknown>) => void;
+  /** Removes the error, which an edit has outdated. */
+  readonly dismiss: () => void;
 }
 
 const fine = { problem: null, fields: {} } as const;
@@ -22,7 +24,7 @@ const fine = { problem: null, fields: {} } as const;
 export function useActing(): Acting {
   const [isBusy, setBusy] = useState(false);
   const [refused, setRefused] = useState<Pick<Acting, 'problem' | 'fields'>>(fine);
-  const keys = useMemo(() => new RequestKeys(), []);
+  const open = useRef<Intention | null>(null);
   // The state is seen only by the next render.
   const isRunning = useRef(false);
   const run = async (what: (change: Writer) => Promise<unknown>): Promise<void> => {
@@ -30,14 +32,12 @@ export function useActing(): Acting {
     isRunning.current = true;
     setBusy(true);
     setRefused(fine);
-    const sent: Write[] = [];
+    const intention = new Intention(open.current);
     try {
-      await what((...write) => {
-        sent.push(write);
-        return keys.send(...write);
-      });
-      for (const write of sent) keys.forget(...write);
+      await what((...write) => intention.send(...write));
+      if (intention.hasWritten) open.current = null;
     } catch (error) {
+      if (intention.hasWritten) open.current = intention;
       const advice =
         error instanceof Unconfirmed ? ' Trying again here is safe: it will not happen twice.' : '';
       setRefused({
@@ -48,5 +48,5 @@ export function useActing(): Acting {
     isRunning.current = false;
     setBusy(false);
   };
-  return { isBusy, ...refused, act: (what) => void run(what) };
+  return { isBusy, ...refused, act: (what) => void run(what), dismiss: () => setRefused(fine) };
 }

@@ -1,5 +1,5 @@
 /** A form field with its label, and a hint or the server's error. */
-import { useId } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 interface Props {
   readonly name: string;
@@ -24,9 +24,18 @@ interface Props {
 const LINES_MAX = 10;
 
 export function Field(props: Props) {
-  const { name, value, onChange, hint, problem, warning, placeholder, lines, isRequired, isNumber, usual } =
-    props;
+  const { name, value, onChange, hint, warning, placeholder, lines, isRequired, isNumber, usual } = props;
   const id = useId();
+  const label = useRef<HTMLLabelElement>(null);
+  // A problem is about the value with which the form was submitted.
+  const [submitted, setSubmitted] = useState<string | null>(null);
+  useLayoutEffect(() => {
+    const form = label.current?.closest('form');
+    const note = (): void => setSubmitted(value);
+    form?.addEventListener('submit', note);
+    return () => form?.removeEventListener('submit', note);
+  }, [value]);
+  const problem = (submitted ?? value) === value ? props.problem : undefined;
   const shared = {
     id,
     value,
@@ -39,7 +48,9 @@ export function Field(props: Props) {
   };
   return (
     <div class={`entry ${lines === undefined ? '' : 'long'}`}>
-      <label for={id}>{name}</label>
+      <label ref={label} for={id}>
+        {name}
+      </label>
       <span class={`field ${problem === undefined ? '' : 'wrong'}`}>
         {lines === undefined ? (
           <input

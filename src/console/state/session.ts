@@ -72,10 +72,11 @@ export function took(answer: Session): void {
 
 export const isLogOutInDoubt = signal(false);
 
-/** Reloads the page afterwards, to discard all fleet data. */
+/** Loads the page anew afterwards, without its address, which the next user must not inherit. */
 export async function logOut(): Promise<void> {
   try {
     await send(['DELETE', 'session']);
+    history.replaceState(null, '', location.pathname);
     location.reload();
   } catch {
     isLogOutInDoubt.value = true;

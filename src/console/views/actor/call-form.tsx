@@ -1,5 +1,5 @@
 /** The form that calls a method of an actor, and shows its answer. */
-import { useMemo, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { parseJson } from '../../../lib/parse/json.ts';
 import { Refusal, type Write } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
@@ -7,20 +7,37 @@ import { ActButton } from '../../parts/act-button.tsx';
 import { useActing } from '../../parts/acting.ts';
 import { Choices } from '../../parts/choices.tsx';
 import { Field } from '../../parts/field.tsx';
+import { Intention } from '../../parts/intention.ts';
 import { Json } from '../../parts/json.tsx';
 import { readJson } from '../../parts/json-text.ts';
-import { RequestKeys } from '../../parts/request-keys.ts';
+import { clock } from '../../parts/wording.ts';
 import { formOf, outlineOf, starterText } from '../../schemas/outline.ts';
 import { useWarning } from '../../schemas/use-warning.ts';
 import { useDefinition } from '../../state/definitions.ts';
 import { whyNot } from '../../state/session.ts';
-import { time } from '../../state/shown.ts';
+import { shownAt, time } from '../../state/shown.ts';
 
 /** It has no answer if the call is stored, but its method has not ended in time. */
 interface Response {
   readonly answer?: unknown;
   readonly number?: number;
 }
+
+/** The form's latest call, until its outcome is shown. */
+interface OpenCall {
+  readonly intention: Intention;
+  readonly write: Write;
+  readonly method: string;
+  /** When it was first sent. */
+  readonly at: number;
+  /** Absent if the response was lost. */
+  readonly number?: number | undefined;
+  /** The page has listed it among the waiting calls. */
+  wasListed?: boolean;
+}
+
+/** `of` names the call. */
+type Shown = Response & { readonly of: string };
 
 /** The field suggests the further methods. */
 const BUTTONS_MAX = 20;
@@ -46,36 +63,40 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
     if (name === method) return;
     setMethod(name);
     setTyped(null);
-    setWrong(undefined);
+    forget();
   };
   const [wrong, setWrong] = useState<string>();
-  const [response, setResponse] = useState<Response | null>(null);
+  const [response, setResponse] = useState<Shown | null>(null);
+  const { isBusy, problem, act, dismiss } = useActing();
+  const forget = (): void => {
+    setResponse(null);
+    dismiss();
+  };
 
-  const { isBusy, problem, act } = useActing();
-  // Until a call has its outcome, the same input repeats its key, so that the method cannot run twice.
-  const keys = useMemo(() => new RequestKeys(), []);
-  // The numbers of the calls that were stored without an answer, by their input.
-  const stored = useMemo(() => new Map<string, number>(), []);
-  const isWaiting = (number: number | undefined): boolean =>
-    workflow.messages.some((each) => each.number === number);
-  const call = async (write: Write): Promise<Response> => {
-    const input = JSON.stringify(write);
-    const hasLeft = stored.has(input) && !isWaiting(stored.get(input));
-    const forget = (): void => {
-      keys.forget(...write);
-      stored.delete(input);
-    };
-    try {
-      const got = await keys.send<Response>(...write);
-      if ('answer' in got) forget();
-      else if (got.number !== undefined) stored.set(input, got.number);
-      return got;
-    } catch (error) {
-      if (isOutcome(error)) forget();
-      // The page no longer listed the dropped call, so the user did not mean to wait for it.
-      if (hasLeft && error instanceof Refusal && error.reason === 'skipped') return call(write);
-      throw error;
-    }
+  const open = useRef<OpenCall | null>(null);
+  const isWaiting = workflow.messages.some(({ number }) => number === open.current?.number);
+  if (open.current !== null && isWaiting) open.current.wasListed = true;
+  // Once the page has shown that the call has ended, the same input is a new call.
+  const hasEnded = open.current?.wasListed === true && !isWaiting;
+  const call = (write: Write, name: string, earlier: OpenCall | null): void => {
+    setResponse(null);
+    act(async () => {
+      const intention = new Intention(earlier?.intention ?? null);
+      const repeated = earlier !== null && intention.repeats(...write) ? earlier : null;
+      const current = { write, method: name, at: shownAt.value, ...repeated, intention };
+      open.current = current;
+      try {
+        const got = await intention.send<Response>(...write);
+        open.current = 'answer' in got ? null : { ...current, number: got.number };
+        setResponse({
+          ...got,
+          of: repeated === null ? name : `the call of ${name} at ${clock(repeated.at, shownAt.value)}`,
+        });
+      } catch (error) {
+        if (isOutcome(error)) open.current = null;
+        throw error;
+      }
+    });
   };
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -83,11 +104,18 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
     setWrong(parsed.ok ? undefined : `The argument ${parsed.message}`);
     if (!parsed.ok || isBusy) return;
     const body = { method: method.trim(), argument: parsed.value };
-    setResponse(null);
-    act(async () =>
-      setResponse(await call(['POST', `tasks/${task.task_id}/calls?timeout_ms=${WAIT_MS}`, body])),
-    );
+    const path = `tasks/${task.task_id}/calls?timeout_ms=${WAIT_MS}`;
+    call(['POST', path, body], body.method, hasEnded ? null : open.current);
   };
+  const showOutcome = (): void => {
+    if (open.current !== null) call(open.current.write, open.current.method, open.current);
+  };
+  const input = { method: method.trim(), argument: readJson(argument).value };
+  const isRepeat = !hasEnded && JSON.stringify(open.current?.write[2]) === JSON.stringify(input);
+  const message = JSON.stringify({ type: input.method, argument: input.argument });
+  const equal = isRepeat
+    ? undefined
+    : workflow.messages.find(({ value }) => JSON.stringify(value) === message);
   // The answer of a call that has ended the actor stays in sight.
   const isOpen = task.ended_at === null;
   if (time.value === 'past' || (!isOpen && (response ?? problem) === null)) return null;
@@ -95,7 +123,7 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
     <section class="region" aria-label="Call a method">
       <h2>Call a method</h2>
       {isOpen && (
-        <form class="form send" onSubmit={submit}>
+        <form class="form send" onSubmit={submit} onInput={forget}>
           <Choices
             label="What the actor offers"
             names={methods?.slice(0, BUTTONS_MAX) ?? []}
@@ -122,6 +150,9 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
           <ActButton why={whyNot.value} isBusy={isBusy}>
             Call
           </ActButton>
+          {equal !== undefined && (
+            <p class="warn">Call {equal.number} has the same input, and is still waiting.</p>
+          )}
         </form>
       )}
       <div class="call-answer" role="status">
@@ -129,14 +160,17 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
         {response !== null &&
           ('answer' in response ? (
             <>
-              <p class="dim">Result</p>
+              <p class="dim">Result of {response.of}</p>
               <Json value={response.answer} />
             </>
           ) : (
             <p>
-              {isWaiting(response.number)
-                ? 'The call is stored, and has no answer yet. Press Call with the same input to wait for it again.'
-                : 'The call no longer waits. With the same input, Call shows its answer, or calls again if it was dropped.'}
+              {hasEnded
+                ? `Call ${response.number} has ended. `
+                : `The call is stored as call ${response.number}, and has no answer yet. `}
+              <button class="inline" onClick={showOutcome}>
+                {hasEnded ? 'Show its outcome' : 'Wait for it'}
+              </button>
             </p>
           ))}
       </div>

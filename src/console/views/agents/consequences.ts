@@ -34,7 +34,7 @@ export function consequencesOf(
         {
           glyph: 'draining',
           text: `${isOne ? 'It accepts' : 'They accept'} no new tasks`,
-          more: 'until resumed',
+          more: 'until resumed or restarted',
         },
       ];
     case 'remove':

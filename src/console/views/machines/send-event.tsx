@@ -10,6 +10,7 @@ import { formOf, outlineOf, starterFields } from '../../schemas/outline.ts';
 import { useWarning } from '../../schemas/use-warning.ts';
 import { useDefinition } from '../../state/definitions.ts';
 import { whyNot } from '../../state/session.ts';
+import { eventOutcomeText, sendEvent, type Sent } from '../run/sending.ts';
 import { Section } from './machine-aside.tsx';
 
 interface Props {
@@ -34,10 +35,15 @@ export function SendEvent({ task, taskType, accepted }: Props) {
     // Fields that were typed for another event's schema would not fit.
     if (events !== undefined && chosen !== name) setTyped(null);
     setType(chosen);
+    forget();
   };
   const [wrong, setWrong] = useState<{ readonly type?: string; readonly data?: string }>({});
-  const [sent, setSent] = useState<string | null>(null);
-  const { isBusy, problem, act } = useActing();
+  const [sent, setSent] = useState<(Sent & { readonly name: string }) | null>(null);
+  const { isBusy, problem, act, dismiss } = useActing();
+  const forget = (): void => {
+    setSent(null);
+    dismiss();
+  };
 
   const send = (): void => {
     setWrong({
@@ -45,10 +51,11 @@ export function SendEvent({ task, taskType, accepted }: Props) {
       ...(typeof fields === 'string' ? { data: fields } : {}),
     });
     if (name === '' || typeof fields === 'string') return;
-    const body = { message: { ...fields, type: name } };
+    setSent(null);
     act(async (change) => {
-      await change('POST', `tasks/${encodeURIComponent(task)}/messages`, body);
-      setSent(name);
+      const outcome = await sendEvent(change, task, { ...fields, type: name });
+      setSent({ ...outcome, name });
+      if (outcome.is_ignored === true) return;
       setType('');
       setTyped(null);
     });
@@ -58,6 +65,7 @@ export function SendEvent({ task, taskType, accepted }: Props) {
     <Section title="Send an event">
       <form
         class="send"
+        onInput={forget}
         onSubmit={(event) => {
           event.preventDefault();
           send();
@@ -86,8 +94,8 @@ export function SendEvent({ task, taskType, accepted }: Props) {
           <ActButton why={whyNot.value} isBusy={isBusy} tone="main">
             Send
           </ActButton>
-          <p role="status" class={problem === null ? 'dim' : 'bad'}>
-            {problem ?? (sent !== null && type === '' ? `Sent ${sent}.` : '')}
+          <p role="status" class={problem !== null ? 'bad' : sent?.is_ignored === true ? 'warn' : 'dim'}>
+            {problem ?? (sent && eventOutcomeText(sent.name, sent))}
           </p>
         </div>
       </form>

@@ -20,6 +20,7 @@ import { Chances } from '../tasks/chances.tsx';
 import { Output } from '../tasks/output.tsx';
 import { Actions, factsOf, Holds, Standing, Values } from '../tasks/task-panel.tsx';
 import { BlockerChances, Failed, Waiting } from './cause.tsx';
+import { RefusedMessages, useRefusedMessages } from './refused-messages.tsx';
 import { RowPanel } from './row-panel.tsx';
 import { rowsOf, type RunRow } from './rows.ts';
 import { originOf, type RunTree } from './run.ts';
@@ -123,12 +124,22 @@ export function RunPage({ id }: { readonly id: string }) {
             {loud !== task && <Output task={task} />}
             {task.waiting?.kind === 'machine' && <Context id={task.task_id} title="Context" />}
             <Values task={task} />
-            <SendMessage task={task} wake={workflow.wake} />
+            <Messages run={run} />
           </div>
         )}
       </article>
       {open !== undefined && <RowPanel key={open.key} row={open} onClose={() => select('')} />}
     </div>
+  );
+}
+
+function Messages({ run: { task, workflow } }: { readonly run: RunTree }) {
+  const refused = useRefusedMessages(task);
+  return (
+    <>
+      <SendMessage task={task} workflow={workflow} refused={refused?.items ?? []} />
+      <RefusedMessages of={refused} />
+    </>
   );
 }
 

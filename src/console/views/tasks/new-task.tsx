@@ -2,6 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OptionField } from '../../../domain/tasks/option-fields.ts';
 import type { OptionName } from '../../../domain/tasks/options.ts';
+import { read } from '../../api/request.ts';
 import type { Page, Task, TaskType, TaskTypes } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { useCreating } from '../../parts/creating.ts';
@@ -12,6 +13,7 @@ import { formOf, outlineOf, starterText } from '../../schemas/outline.ts';
 import { useWarning } from '../../schemas/use-warning.ts';
 import { useDefinition } from '../../state/definitions.ts';
 import { useFetched } from '../../state/fetched.ts';
+import { hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { defaultOf, draftLike, emptyDraft, hintOf, optionFields, pathOf, requestOf } from './draft.ts';
 
@@ -37,8 +39,11 @@ export function NewTask({ types: used }: { readonly types: readonly string[] }) 
   const schema = formOf(definition?.schemas?.payload);
   const payload = typed ?? starterText(schema);
   const warning = useWarning(schema, payload.trim() === '' ? null : readJson(payload).value);
-  const { isBusy, problems, refusal, onSubmit } = useCreating('tasks', 'task_id', () =>
-    requestOf({ ...draft, payload }),
+  const { isBusy, problems, refusal, existing, onSubmit, onInput } = useCreating(
+    'tasks',
+    'task_id',
+    () => requestOf({ ...draft, payload }),
+    holderOf,
   );
   const copy = (task: Task): void => {
     const like = draftLike(task);
@@ -70,7 +75,7 @@ export function NewTask({ types: used }: { readonly types: readonly string[] }) 
   useLayoutEffect(() => form.current?.querySelector('input')?.focus(), []);
   return (
     <Panel title="New task" state={<span class="dim">{noteOf(definition)}</span>}>
-      <form ref={form} class="region form" onSubmit={onSubmit}>
+      <form ref={form} class="region form" onSubmit={onSubmit} onInput={onInput}>
         <Field
           name="Type"
           isRequired
@@ -115,12 +120,36 @@ export function NewTask({ types: used }: { readonly types: readonly string[] }) 
             {refusal}
           </p>
         )}
+        {existing !== null && (
+          <p class="warn long" role="alert">
+            No task was created, because{' '}
+            <a class="accent" href={hrefOf({ view: 'tasks', id: existing })}>
+              an open task has this name
+            </a>
+            . It keeps its own payload.
+          </p>
+        )}
         <ActButton tone="main" why={whyNot.value} isBusy={isBusy}>
           Submit the task
         </ActButton>
       </form>
     </Panel>
   );
+}
+
+async function holderOf(body: object): Promise<string | undefined> {
+  const { task_type: type, name } = body as { readonly task_type: string; readonly name?: string };
+  if (name === undefined) return undefined;
+  const { items } = await read<Page<Task>>('tasks', {
+    type,
+    name,
+    status: 'open',
+    order: 'newest',
+    limit: 1,
+    preview: 0,
+    consistent: true,
+  });
+  return items[0]?.task_id;
 }
 
 function noteOf(definition: TaskType | null): string {

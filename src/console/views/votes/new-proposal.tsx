@@ -15,7 +15,11 @@ const weightingLabels = { equal: 'the same', health: 'by health', priority: 'by 
 export function NewProposal({ known }: { readonly known: readonly Proposal[] }) {
   const [draft, setDraft] = useState(emptyDraft);
   const request = () => requestOf(draft);
-  const { isBusy, problems, refusal, onSubmit } = useCreating('consensus/propose', 'proposal_id', request);
+  const { isBusy, problems, refusal, onSubmit, onInput } = useCreating(
+    'consensus/propose',
+    'proposal_id',
+    request,
+  );
   const bind = (name: Exclude<keyof ProposalDraft, 'weighting' | 'asksAgents'>, field: string = name) => ({
     value: draft[name],
     problem: problems[field],
@@ -26,7 +30,7 @@ export function NewProposal({ known }: { readonly known: readonly Proposal[] }) 
   const types = [...new Set(known.map(({ proposal_type: type }) => type))];
   return (
     <article>
-      <form ref={form} class="region form" onSubmit={onSubmit}>
+      <form ref={form} class="region form" onSubmit={onSubmit} onInput={onInput}>
         <h1 class="long">New proposal</h1>
         <Field
           name="Type"
