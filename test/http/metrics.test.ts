@@ -1,5 +1,7 @@
 /** `/metrics` of a real fleet on a real nats-server, as text. */
 import { afterEach, expect, test } from 'vitest';
+import { createMachine } from 'xstate';
+import { defineMachine } from '../../src/machines/index.ts';
 import { metricList } from '../../src/http/metrics/metric-list.ts';
 import { createMetrics, type Metrics } from '../../src/http/metrics/metrics.ts';
 import { defineWorkflow, joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
@@ -189,4 +191,23 @@ test('a label has no control characters', async () => {
   await (await ada.fleet.submit(flow, null)).result();
   await expect.poll(() => metrics.text()).toContain(String.raw`step="a\\u001b[K\\r\\u0085b"`);
   expect(await metrics.text()).not.toMatch(/(?!\n)\p{Cc}/u);
+});
+
+test('a parallel machine has one series for each state', async () => {
+  const fleet = 'metrics_regions';
+  const link = { initial: 'online', states: { online: { on: { lost: 'offline' } }, offline: {} } };
+  const charger = defineMachine('charger', createMachine({ type: 'parallel', states: { link, work: {} } }));
+  const agent = await join({ fleet, id: 'a', tasks: [charger.handle()] });
+  await agent.fleet.named(charger, 'c1').request({ type: 'lost' }, { orStart: {} });
+  await agent.fleet.named(charger, 'c2').request({ type: 'other' }, { orStart: {} });
+  const { metrics } = await serve(fleet);
+  const series = async () =>
+    Object.fromEntries(
+      [...samplesOf(await metrics.text())].filter(([name]) => name.startsWith('conclave_state_runs')),
+    );
+  await expect.poll(series).toEqual({
+    'conclave_state_runs{state="charger/link.offline"}': 1,
+    'conclave_state_runs{state="charger/link.online"}': 1,
+    'conclave_state_runs{state="charger/work"}': 2,
+  });
 });

@@ -169,6 +169,7 @@ type WorkflowMeasure = { readonly counted: number } & {
       | 'predecessor'
       | 'successor'
       | 'divergence'
+      | 'stateLeads'
   ]?: unknown;
 };
 
@@ -189,6 +190,7 @@ export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure 
     predecessor,
     successor,
     divergence,
+    stateLeads: durable.stateLeads,
   };
 }
 
@@ -201,6 +203,7 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     growthOf(before.waits, durable.waits) +
     growthOf(before.states, durable.states) +
     growthOf(before.visited, durable.visited) +
+    growthOf(before.stateLeads, durable.stateLeads) +
     rareGrowth(before, durable)
   );
 }

@@ -68,6 +68,11 @@ export interface TaskShape extends Traits {
   readonly model: Sample;
 }
 
+/** What filters read of the few compressed tasks that have it. */
+export interface TaskColumns {
+  readonly stateLeads?: readonly number[];
+}
+
 export class CompressedTask {
   readonly id: TaskId;
   readonly shape: TaskShape;
@@ -80,6 +85,8 @@ export class CompressedTask {
   readonly timerAt: number | null;
   /** All of its tags. A task without any lacks the property, and so takes no memory for it. */
   declare readonly tags?: readonly string[];
+  /** Absent like `tags`. */
+  declare readonly columns?: TaskColumns | undefined;
 
   constructor(fields: Omit<CompressedTask, 'status' | 'endedAt'>) {
     this.id = fields.id;
@@ -91,6 +98,7 @@ export class CompressedTask {
     this.enteredAt = fields.enteredAt;
     this.timerAt = fields.timerAt;
     if (fields.tags !== undefined && fields.tags.length > 0) Object.assign(this, { tags: fields.tags });
+    if (fields.columns !== undefined) Object.assign(this, { columns: fields.columns });
   }
 
   get status(): TaskStatus {

@@ -11,7 +11,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Sample } from '../../lib/json-difference.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { nameRow } from '../workflows/workflows-model.ts';
-import { CompressedTask, compressedTimers, type TaskShape } from '../base/task-store.ts';
+import { CompressedTask, compressedTimers, type TaskColumns, type TaskShape } from '../base/task-store.ts';
 import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
@@ -139,15 +139,16 @@ const shapeRow = rowOf<TaskShape>('the shape of a task', {
   isWhole: column.added(),
 });
 
-/** The row of a task with tags has one more. */
+/** The row of a task with tags has one more, and that of a task with columns two. */
 const COMPRESSED_FIELDS = 8;
 
 function pageOfTasks(tasks: readonly CompressedTask[]): object {
   const places = new Map<TaskShape, number>();
   const rows = tasks.map(
-    ({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt, tags }) => {
+    ({ id, shape, difference, name, ordinal, submittedAt, enteredAt, timerAt, tags, columns }) => {
       const place = getOrMake(places, shape, () => places.size);
       const row = [id, place, difference, name, ordinal, submittedAt, enteredAt, timerAt];
+      if (columns !== undefined) return [...row, tags ?? [], columns];
       return tags === undefined ? row : [...row, tags];
     },
   );
@@ -160,13 +161,14 @@ function pageIn(page: unknown) {
     name in (page as object) ? field(name).list(read) : [];
   const shapes = list('shapes', shapeRow.read);
   const compressedIn = (row: unknown): CompressedTask => {
-    const hasTags = Array.isArray(row) && row.length > COMPRESSED_FIELDS;
-    const fields = Fields.row(row, COMPRESSED_FIELDS + Number(hasTags), 'a compressed task');
+    const added = Array.isArray(row) ? Math.min(2, Math.max(0, row.length - COMPRESSED_FIELDS)) : 0;
+    const fields = Fields.row(row, COMPRESSED_FIELDS + added, 'a compressed task');
     const [id, shape] = [fields.text() as TaskId, shapes[fields.count()]];
     if (shape === undefined) throw broken(`task ${id} has no shape`);
     const [difference, name, ordinal] = [fields.text(), fields.textOrNull(), fields.count()];
     const [submittedAt, enteredAt, timerAt] = [fields.number(), fields.number(), fields.numberOrNull()];
-    const tags = hasTags ? fields.texts() : [];
+    const tags = added > 0 ? fields.texts() : [];
+    const columns = added > 1 ? column.opaque<TaskColumns>().read(fields) : undefined;
     return new CompressedTask({
       id,
       shape,
@@ -177,6 +179,7 @@ function pageIn(page: unknown) {
       enteredAt,
       timerAt,
       tags,
+      columns,
     });
   };
   return {

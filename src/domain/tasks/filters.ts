@@ -7,7 +7,7 @@ import { currentAttempt, type Task } from '../base/state.ts';
 import { isInGroupScope } from '../limits/scopes.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { parsedOrThrow } from '../base/parsed.ts';
-import { enteredAtOf, isInState } from '../workflows/runs.ts';
+import { enteredAtOf, isInState, leadIn, stateLeadsOf } from '../workflows/runs.ts';
 import { causeIdOf, codesOf } from './root-cause.ts';
 import { errorContains, errorLength, nameContains, taskContains, taskLength } from './text-search.ts';
 import { normalTag, tagsOf } from '../tags/tags.ts';
@@ -61,7 +61,10 @@ export interface TaskChoice {
   readonly onVersion?: number | undefined;
   /** The version that first ran the task. */
   readonly startVersion?: number | undefined;
-  /** The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. */
+  /**
+   * The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. With
+   * `state`, only the states at or inside that one count, so a transition in another region changes nothing.
+   */
   readonly enteredBefore?: string | number | undefined;
   /** The task cannot follow its code, and waits for other code. With this filter, a bulk retry takes these tasks instead of failed ones. */
   readonly diverged?: true | undefined;
@@ -100,7 +103,11 @@ export interface TaskFilterRow {
 
 type Rows = {
   readonly [Name in TaskFilterName]: TaskFilterRow & {
-    readonly matches: (task: Task, value: NonNullable<ResolvedChoice[Name]>) => boolean;
+    readonly matches: (
+      task: Task,
+      value: NonNullable<ResolvedChoice[Name]>,
+      choice: ResolvedChoice,
+    ) => boolean;
   };
 };
 
@@ -253,7 +260,8 @@ const taskFilters: Rows = {
     value: 'time',
     placeholder: 'time',
     help: 'that have been in their state (without a statechart: status) since this time or longer, such as 2h',
-    matches: (task, time) => enteredAtOf(task) <= time,
+    matches: (task, time, { state }) =>
+      enteredAtOf(task) - leadIn(task.durable?.states ?? [], stateLeadsOf(task), listOf(state)) <= time,
   },
   diverged: {
     value: 'flag',
@@ -274,6 +282,11 @@ const taskFilters: Rows = {
     matches: ({ unfinished }) => unfinished !== undefined,
   },
 };
+
+/** The values of a filter, all of which must match. */
+export function listOf(value: string | readonly string[] | undefined): readonly string[] {
+  return typeof value === 'string' ? [value] : (value ?? []);
+}
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
 
@@ -320,7 +333,7 @@ export function matcherOf(
   choice: ResolvedChoice,
   names: readonly TaskFilterName[],
 ): ((task: Task) => boolean) | null {
-  const tests = names.flatMap((name) => testOf(name, choice[name]) ?? []);
+  const tests = names.flatMap((name) => testOf(name, choice[name], choice) ?? []);
   return tests.length === 0 ? null : (task) => tests.every((test) => test(task));
 }
 
@@ -338,9 +351,10 @@ export function listMatcherOf(
 function testOf<Name extends TaskFilterName>(
   name: Name,
   value: ResolvedChoice[Name],
+  choice: ResolvedChoice,
 ): ((task: Task) => boolean) | null {
   const { matches } = taskFilters[name];
-  return value === undefined ? null : (task) => matches(task, value);
+  return value === undefined ? null : (task) => matches(task, value, choice);
 }
 
 /** How many characters of a task the choice searches, or null if it searches neither payloads nor errors. */

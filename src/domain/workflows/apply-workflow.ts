@@ -26,7 +26,8 @@ import {
   type WorkflowState,
   type StoredMessage,
 } from './workflow-state.ts';
-import { areSameStates } from './runs.ts';
+import { areSameStates, leadsAfter } from './runs.ts';
+import { formatFor } from '../base/format-table.ts';
 import { edited, type TextEdit } from '../../lib/text-edit.ts';
 import { unpackedPlainStep, withUnpackedTimes } from './step-times.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
@@ -136,8 +137,12 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
     durable.commit = event.commit ?? durable.commit;
     durable.note = event.note ?? durable.note;
     const { states = durable.states } = event;
-    if (state.format >= introducedIn.enteredTimes && !areSameStates(states, durable.states))
+    if (state.format >= introducedIn.enteredTimes && !areSameStates(states, durable.states)) {
+      const leads =
+        state.format >= formatFor.stateEntries ? leadsAfter(durable, states, state.at) : undefined;
+      if (leads !== durable.stateLeads) durable.stateLeads = leads;
       durable.enteredAt = state.at;
+    }
     durable.states = states;
     if (event.isActor === true) durable.isActor = true;
     if (event.endsCall === true) endCall(state, durable);

@@ -50,4 +50,5 @@ export const durableFields = {
   waits: { stored: 'added', successor: 'drop', fresh: 'keep' },
   unlistedWaits: { stored: 'added', successor: 'drop', fresh: 'keep' },
   hasBegunPromise: { stored: 'added', successor: 'drop', fresh: 'keep' },
+  stateLeads: { stored: 'added', successor: 'drop', fresh: 'drop' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

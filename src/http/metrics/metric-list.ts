@@ -234,7 +234,7 @@ export const metricList = {
   ),
   conclave_state_runs: gauge(
     'fleet',
-    'Open workflows and instances, by type and state, such as order/paying; a workflow has its status as state; beyond 100 states, the rest count as other',
+    'Open workflows and instances, by type and state, such as order/paying; an instance counts in each active leaf state; a workflow has its status as state; beyond 100 states, the rest count as other',
     'state',
   ),
   conclave_state_oldest_seconds: gauge(

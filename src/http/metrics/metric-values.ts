@@ -6,7 +6,7 @@ import type { ELDHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import { problemWith } from '../../domain/base/work-problems.ts';
 import { leaderCauses } from '../../runtime/reads/index.ts';
-import { attemptOf, oldestIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
+import { attemptOf, enteredFirst, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
@@ -287,10 +287,15 @@ function fillReady(fleet: Meter, { queries }: FigureSources['readReplica']): voi
 /** The states with the longest waits keep their series, because alerts read them. */
 function fillStates(fleet: Meter, readReplica: FigureSources['readReplica']): void {
   const now = readReplica.ledgerNow();
-  const states = readReplica.queries
-    .openRuns()
-    .map((lane) => ({ key: `${lane.type}/${lane.label}`, runs: lane.runs.size, since: oldestIn(lane).since }))
-    .sort((a, b) => a.since - b.since);
+  const byKey = new Map<string, { key: string; runs: number; since: number }>();
+  for (const lane of readReplica.queries.openRuns())
+    for (const state of lane.states.length > 1 ? lane.states : [lane.label]) {
+      const key = `${lane.type}/${state}`;
+      const series = byKey.getOrInsert(key, { key, runs: 0, since: Infinity });
+      series.runs += lane.runs.size;
+      series.since = Math.min(series.since, enteredFirst(lane, state));
+    }
+  const states = [...byKey.values()].sort((a, b) => a.since - b.since);
   fleet.set('conclave_state_runs', 'state', bounded(states.map(({ key, runs }) => [key, runs])));
   const oldest = states.slice(0, TYPES_MAX + 1);
   fleet.set(

@@ -30,9 +30,7 @@ export const StatechartViewSchema = Closed({
       Closed({
         state: Text('dotted path of the state'),
         ...counts,
-        oldestAt: Type.Optional(
-          Time('since when the longest-waiting open instance has not changed its states'),
-        ),
+        oldestAt: Type.Optional(Time('since when the longest-waiting open instance has been in this state')),
       }),
       described(
         'only for a requested type: instances of all versions by state; a state includes its descendants',

@@ -8,7 +8,7 @@ import { traitsOf } from '../../../domain/fleet/compressed-tasks.ts';
 import type { StoredTask } from '../../../domain/fleet/task-table.ts';
 import { FILTER_TEXT_MAX } from '../../../domain/tasks/filters.ts';
 import { isRun } from '../../../domain/base/ended-tasks.ts';
-import { areSameStates, enteredAtOf } from '../../../domain/workflows/runs.ts';
+import { areSameStates, enteredAtOf, leadIn, stateLeadsOf } from '../../../domain/workflows/runs.ts';
 import { Bitmap } from '../../../lib/bitmap.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
@@ -35,6 +35,8 @@ export interface Lane {
   /** The states, or else the status. */
   readonly label: string;
   readonly runs: SortedList<Stay, Run>;
+  /** For the states that `enteredFirst` was asked about: the run that entered it first, unless that has left the lane. */
+  readonly firstIn: Map<string, Run>;
 }
 
 export type Stay = Pick<RunKey, 'since' | 'ordinal'>;
@@ -43,6 +45,7 @@ type Named = Pick<RunKey, 'text' | 'ordinal'>;
 /** Replaced when the task moves. */
 interface Run extends Stay {
   readonly name: string | undefined;
+  readonly leads: readonly number[] | undefined;
   /** Null once it is replaced. */
   lane: Lane | null;
 }
@@ -51,7 +54,7 @@ export interface StateCounts {
   open: number;
   failed: number;
   completed: number;
-  /** When the open instance that has been there longest entered its current states, or null if none is open. */
+  /** When the open instance that has been there longest entered it, or null if none is open. */
   oldestAt: number | null;
 }
 
@@ -89,7 +92,8 @@ export class RunIndex {
     }
     const since = isCompressed ? task.enteredAt : enteredAtOf(task);
     const traits = isCompressed ? task.shape : traitsOf(task);
-    if (before?.since === since && isLaneOf(traits, before.lane)) return;
+    const leads = isCompressed ? task.columns?.stateLeads : stateLeadsOf(task);
+    if (before?.since === since && isLaneOf(traits, before.lane) && areSameLeads(before.leads, leads)) return;
     if (before !== undefined) this.#leave(before);
     const isAsLast = this.#last?.traits === traits && this.#last.lane.runs.size > 0;
     const lane = isAsLast && this.#last !== null ? this.#last.lane : this.#laneOf(traits);
@@ -98,10 +102,14 @@ export class RunIndex {
       ordinal,
       since,
       name: isCompressed ? (task.name ?? undefined) : task.spec.options?.name,
+      leads,
       lane,
     };
     this.#runs.set(ordinal, run);
     lane.runs.add(run);
+    if (lane.firstIn.size > 0)
+      for (const [state, first] of lane.firstIn)
+        if (entryOf(run, lane, state) < entryOf(first, lane, state)) lane.firstIn.set(state, run);
     if (before === undefined && run.name !== undefined) this.#names?.add({ text: run.name, ordinal });
   }
 
@@ -127,7 +135,8 @@ export class RunIndex {
           oldestAt: null,
         }));
         counts[group] += runs.size;
-        if (group === 'open') counts.oldestAt = Math.min(counts.oldestAt ?? Infinity, oldestIn(lane).since);
+        if (group === 'open')
+          counts.oldestAt = Math.min(counts.oldestAt ?? Infinity, enteredFirst(lane, state));
       }
     }
     return byState;
@@ -196,7 +205,7 @@ export class RunIndex {
     return getOrMake(lanes, keyOfLane({ group, states, label: task.status }), () => {
       const runs = new SortedList<Stay, Run>(byTime, isCurrent);
       // A cursor holds the label.
-      return { type, group, states, label: firstCharacters(text, FILTER_TEXT_MAX), runs };
+      return { type, group, states, label: firstCharacters(text, FILTER_TEXT_MAX), runs, firstIn: new Map() };
     });
   }
 
@@ -220,6 +229,29 @@ export class RunIndex {
 /** The run that has been in the lane longest. A lane is never empty. */
 export function oldestIn({ runs }: Lane): Stay {
   return runs.from(undefined, 1).next().value as Stay;
+}
+
+/** The earliest time at which a run of the lane entered this state. With several regions, that is not the order of the lane. */
+export function enteredFirst(lane: Lane, state: string): number {
+  if (lane.states.length < 2) return oldestIn(lane).since;
+  let first = lane.firstIn.get(state);
+  if (first === undefined || !isCurrent(first)) {
+    let earliest = Infinity;
+    for (const run of lane.runs.from(undefined, 1)) {
+      const at = entryOf(run, lane, state);
+      if (at < earliest) [first, earliest] = [run, at];
+    }
+    lane.firstIn.set(state, first as Run);
+  }
+  return entryOf(first as Run, lane, state);
+}
+
+function entryOf({ since, leads }: Run, { states }: Lane, state: string): number {
+  return since - leadIn(states, leads, [state]);
+}
+
+function areSameLeads(a: Run['leads'], b: Run['leads']): boolean {
+  return a === b || (a?.length === b?.length && a?.every((lead, i) => lead === b?.[i]) === true);
 }
 
 function keyOfLane({ group, states, label }: Pick<Lane, 'group' | 'states' | 'label'>): string {

@@ -6,11 +6,12 @@ import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import {
   listMatcherOf,
+  listOf,
   searchCostOf,
   type ResolvedChoice,
   type TaskFilterName,
 } from '../../../domain/tasks/filters.ts';
-import { isInState } from '../../../domain/workflows/runs.ts';
+import { isInState, leadIn } from '../../../domain/workflows/runs.ts';
 import type { SortedSource } from '../paging/sorted-page.ts';
 
 export interface ScanSource {
@@ -52,7 +53,12 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
   const at = stored.endedAt ?? stored.submittedAt;
   if (name !== stored.name || at < since || at > until) return false;
   if (filter.error !== undefined && !factsOfCompressed(stored).isRetrying) return false;
-  if (stored.enteredAt > (filter.enteredBefore ?? Infinity)) return false;
+  const { enteredBefore = Infinity } = filter;
+  if (
+    stored.enteredAt > enteredBefore &&
+    stored.enteredAt - leadIn(stored.shape.states, stored.columns?.stateLeads, listOf(state)) > enteredBefore
+  )
+    return false;
   if ((filter.parent ?? filter.schedule) !== undefined && !stored.shape.hasOrigin) return false;
   return state === undefined || isInState(stored.shape.states, state);
 }
