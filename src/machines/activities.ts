@@ -82,6 +82,15 @@ export function statesAt(node: AnyStateNode, value: StateValue = {}): AnyStateNo
   return [node, ...children];
 }
 
+/** The regions that the code has added to the parallel states of a stored value. */
+export function newRegionsAt(node: AnyStateNode, value: StateValue = {}): AnyStateNode[] {
+  if (typeof value === 'string' || Object.keys(value).length === 0) return [];
+  return Object.values(node.states).flatMap((child) => {
+    if (Object.hasOwn(value, child.key)) return newRegionsAt(child, value[child.key]);
+    return node.type === 'parallel' && child.type !== 'history' ? child : [];
+  });
+}
+
 export function activitiesAt(tables: MachineTables, value: StateValue): Activity[] {
   const all = byState(tables);
   return all.size === 0 ? [] : statesAt(tables.machine.root, value).flatMap((node) => all.get(node) ?? []);

@@ -3,7 +3,7 @@
  * under way, has ended, or has not begun because the code has gained it since the state was entered. Only the last kind may begin.
  */
 import type { StateValue } from 'xstate';
-import { activitiesAt, isSameName, isUnderWay, statesAt, type Activity } from './activities.ts';
+import { activitiesAt, isSameName, isUnderWay, newRegionsAt, statesAt, type Activity } from './activities.ts';
 import type { CompiledChart } from './chart.ts';
 import { runningMachines, stateOfMachine, type RunningMachine } from './known.ts';
 import type { MachineTables } from './sources.ts';
@@ -18,6 +18,14 @@ export function notBegunIn({ key, tables, state }: RunningMachine, stored: Store
   return activitiesAt(tables, state.value).filter(
     (each) => !isUnderWay(each, key, stored) && !ended.some((name) => isSameName(name, each.name)),
   );
+}
+
+/** Those of `notBegunIn` that are in a new region. Without them, its parallel state could never be done. */
+export function notBegunInNewRegions(machine: RunningMachine, stored: StoredMachine): Activity[] {
+  const regions = newRegionsAt(machine.tables.machine.root, machine.state.value);
+  if (regions.length === 0) return [];
+  const paths = new Set(regions.flatMap((region) => statesAt(region)).map(({ path }) => path.join('.')));
+  return notBegunIn(machine, stored).filter(({ name: [path] }) => paths.has(path));
 }
 
 /** Adds to the result of a step what has ended, and the signatures of its timers. `before` is undefined at the start. */

@@ -139,3 +139,25 @@ test('a child machine repeats nothing either, and begins what is new', async () 
   task.chart = treeOf({ 60: { actions: 'fee' }, 500: { actions: 'mail' } }, 2);
   expect(underWay(await task.send({ type: 'poke' }).settle()).timers).toEqual([600]);
 });
+
+test.each([
+  ['of this release', (task) => task],
+  ['of 0.9.0', (task) => unrecorded(task, { hasChart: false })],
+])(
+  'an instance %s begins a new region once, and nothing else, without a new version',
+  async (_, storedBy) => {
+    const parallel = (regions) => ({
+      initial: 'all',
+      states: { all: { type: 'parallel', states: regions } },
+    });
+    const task = await start(parallel({ a: due() }), {}, actions);
+    task.now = 100;
+    await task.endChild(onlyChild(task), { status: 'completed', result: 1 }).settle();
+    const newer = parallel({ a: due({ after: { 60: { actions: 'fee' }, 500: 'other' } }), b: due() });
+    storedBy(task);
+    for (const _ of [1, 2])
+      expect(underWay(await deploy(task, newer, {}))).toEqual({ timers: [160], actors: 1 });
+    await task.endChild(onlyChild(task), { status: 'completed', result: 1 }).settle();
+    expect(underWay(await deploy(task, newer, {}))).toEqual({ timers: [160], actors: 0 });
+  },
+);

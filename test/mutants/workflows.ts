@@ -325,6 +325,26 @@ export const workflows: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a new region of a parallel state never begins',
+    file: 'src/machines/versions.ts',
+    find: 'notBegunInNewRegions(machine, fitted).length > 0',
+    replace: 'false',
+    tests: of(
+      'machines/visits',
+      'an instance of this release begins a new region once, and nothing else, without a new version',
+    ),
+  },
+  {
+    breaks: 'a completed machine runs again for a repeated submit',
+    file: 'src/domain/tasks/repeated-runs.ts',
+    find: "['workflow', 'machine']",
+    replace: "['workflow']",
+    tests: of(
+      'workflows/repeated-runs',
+      'is refused for a machine that is cold, but not with orStart or once: false',
+    ),
+  },
+  {
     breaks: 'a full fleet starts new runs while others wait for memory',
     file: 'src/domain/capacity/capacity-queue.ts',
     find: 'return this.hasQueueForBytes &&',

@@ -1,6 +1,8 @@
-/** A submit that repeats the name and payload of a completed workflow. */
+/** A submit that repeats the name and payload of a completed workflow or machine. */
 import { expect, test } from 'vitest';
+import { createMachine } from 'xstate';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
+import { defineMachine } from '../../src/machines/index.ts';
 import { archiveFleet, eager } from '../archive/support/fleet.ts';
 import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
 
@@ -32,6 +34,21 @@ test.each([
   await submit({ item, count: 1 }, { replaces: true });
   await submit({ item: other, count: 1 });
   expect(charges).toHaveLength(4);
+});
+
+test.each([
+  ['cold', { coldAfterMs: SECOND, warmBytes: 1 }],
+  ['archived', eager],
+])('is refused for a machine that is %s, but not with orStart or once: false', async (_, mode) => {
+  const states = { open: { after: { 1: 'paid' } }, paid: { type: 'final' } };
+  const payment = defineMachine('payment', createMachine({ initial: 'open', states }));
+  const { fleet, pass } = await archiveFleet({ mode, machines: [payment.handle()] });
+  const input = { item: 'a'.repeat(3_000) };
+  await (await fleet.submit(payment, input, { name })).result();
+  await pass(MINUTE);
+  await expect(fleet.submit(payment, input, { name })).rejects.toMatchObject(refused);
+  await (await fleet.submit(payment, input, { name, once: false })).result();
+  await fleet.named(payment, name).send({ type: 'look' }, { orStart: input });
 });
 
 test('is not refused for a plain task, a cancelled run, a child, orStart, or a type with once: false', async () => {

@@ -7,7 +7,7 @@ import { fieldsWith, picked } from '../base/field-tables.ts';
 import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
 import { textIn } from '../base/stored-value.ts';
-import { isWorkflow, submittedDigestOf } from '../tasks/repeated-runs.ts';
+import { refusesRepeats, submittedDigestOf } from '../tasks/repeated-runs.ts';
 import { specFields, taskFields } from '../tasks/task-fields.ts';
 import { rowOfRun, taskOfRow } from './archived-runs.ts';
 import { taskRow } from './task-rows.ts';
@@ -43,6 +43,6 @@ function reduced(context: DecisionContext, task: Task, stored: Task['result']): 
     ...{ result, error, dueAt: null, interruptions: 0, falseDeaths: 0, valueBytes: 0 },
     attempts: task.attempts.slice(-1).map((each) => ({ ...each, error: null })),
     reduced: lacksResult ? 'withoutResult' : (task.reduced ?? 'withOutcome'),
-    ...(isWorkflow(context.state, task) && given({ payloadDigest: submittedDigestOf(context, task) })),
+    ...(refusesRepeats(context.state, task) && given({ payloadDigest: submittedDigestOf(context, task) })),
   };
 }

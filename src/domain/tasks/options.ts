@@ -73,7 +73,7 @@ export interface TaskOptionValues {
   readonly name?: string | undefined;
   /**
    * With `name`. True: a second submit returns the first task even after that has ended or failed, for 30 days. False: it starts another.
-   * Default: it starts another, but gets `ALREADY_ENDED` if it repeats the payload of a completed workflow.
+   * Default: it starts another, but gets `ALREADY_ENDED` if it repeats the payload of a completed workflow or machine.
    */
   readonly once?: boolean | undefined;
   /**

@@ -1,6 +1,7 @@
-/** A submit that repeats the name and payload of a completed workflow is refused, unless its `once` says what it wants. */
+/** A submit that repeats the name and payload of a completed workflow or machine is refused, unless its `once` says what it wants. */
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
+import type { TaskKind } from '../base/statuses.ts';
 import { isStub, type DecidedValue, type LargeValue, type UploadedValue } from '../base/stored-value.ts';
 import { isMovable } from '../cold/core.ts';
 import { kindOfType, knownKindOf } from '../types/announced-kinds.ts';
@@ -9,13 +10,14 @@ import type { TaskRequest } from './task-spec.ts';
 import { fixedDefaultsOf } from './type-defaults.ts';
 
 const DIGEST_LENGTH = 16;
+const protectedKinds: ReadonlySet<TaskKind> = new Set(['workflow', 'machine']);
 
 export function refusalOfRepeat(context: DecisionContext, request: TaskRequest): Refusal | null {
   const { state } = context;
   const { type, options: { name, once, replaces } = {} } = request;
   if (name === undefined || (once ?? replaces) === true || request.mayRepeat === true) return null;
   const latest = latestNamed(state, type, name);
-  if (latest?.status !== 'completed' || !isWorkflow(state, latest)) return null;
+  if (latest?.status !== 'completed' || !refusesRepeats(state, latest)) return null;
   const digest = submittedDigestOf(context, latest);
   if (digest === undefined || digest !== digestOf(context, request.payload)) return null;
   if (fixedDefaultsOf(state, type)?.once === false) return null;
@@ -26,9 +28,9 @@ export function refusalOfRepeat(context: DecisionContext, request: TaskRequest):
 }
 
 /** Of a bare handler, only saved values tell, or the digest that a reduced run has kept in their place. */
-export function isWorkflow(state: FleetState, task: Task): boolean {
+export function refusesRepeats(state: FleetState, task: Task): boolean {
   const kind = knownKindOf(state, task);
-  if (kind !== undefined) return kind === 'workflow';
+  if (kind !== undefined) return protectedKinds.has(kind);
   return task.reduced === undefined ? savedCountOf(task) > 0 : task.payloadDigest !== undefined;
 }
 
@@ -40,7 +42,7 @@ export function digestToStore(
   const { state } = context;
   const { type, options, payload } = request;
   if (options?.name === undefined || !isMovable(payload as string | null)) return undefined;
-  return (kindOfType(state, type) ?? 'workflow') === 'workflow'
+  return protectedKinds.has(kindOfType(state, type) ?? 'workflow')
     ? digestOf(context, payload as string)
     : undefined;
 }

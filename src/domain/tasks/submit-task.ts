@@ -16,7 +16,7 @@ interface Plan {
   readonly namesakes: readonly TaskRequest[];
 }
 
-/** Refuses if a key was used for another task, a failed task keeps a name, or a completed workflow is repeated. */
+/** Refuses if a key was used for another task, a failed task keeps a name, or a completed workflow or machine is repeated. */
 export function planOf(context: DecisionContext, tasks: readonly TaskRequest[]): Verdict<Plan> {
   const { state } = context;
   const digests = new Map<string, string>();
