@@ -160,6 +160,28 @@ describe('an unfinished run', () => {
     expect([await task.status(), await unfinished(), attention(s)]).toEqual(['cancelled', undefined, []]);
   });
 
+  test.for([{ endedRunsMs: MINUTE }, { endedRunsMax: 2 }])(
+    'outlasts %o while it needs attention',
+    async (settings) => {
+      const s = await shop({ settings });
+      const other = defineWorkflow('other');
+      const task = await s.begin(programs.undos(s), {
+        others: [other.handle((_, { step }) => step('work', () => null))],
+      });
+      await s.cancel(task, 30 * SECOND);
+      const runOthers = async () => {
+        const [first] = await s.fleet.submitMany(other, [1, 2, 3, 4, 5, 6]);
+        await s.sim.pass(5 * MINUTE);
+        await expect(first.status()).rejects.toMatchObject({ code: 'NOT_FOUND' });
+      };
+      await runOthers();
+      expect(attention(s)).toContain('unfinished_runs');
+      await task.cancel({ force: true });
+      await runOthers();
+      await expect(task.status()).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    },
+  );
+
   test('takes its name again while it is finished', async () => {
     const { finish } = await cancelled(programs.undos, { submit: { name: 'trip' } });
     expect(await finish()).toBe('cancelled undo-flight undo-taxi');

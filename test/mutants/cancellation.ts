@@ -20,6 +20,13 @@ export const cancellation: readonly Mutant[] = [
     tests: of('cancellation/stragglers', 'waits for its group, and for no other step: %s'),
   },
   {
+    breaks: 'retention drops an unfinished run that needs attention',
+    file: 'src/domain/retention/spared-runs.ts',
+    find: 'if (sparedRuns.size === 0) return runs;',
+    replace: 'if (sparedRuns.size >= 0) return runs;',
+    tests: of('cancellation/unfinished', 'outlasts %o while it needs attention'),
+  },
+  {
     breaks: 'a cancellation gives up a request to an actor',
     file: 'src/domain/workflows/awaited-requests.ts',
     find: "=== 'actor'",

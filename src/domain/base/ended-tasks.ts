@@ -60,9 +60,14 @@ export function bytesIn({ bytes }: FleetState, queue: EndedQueue): number {
   return queue === 'ended' ? bytes.ended - bytes.failed - bytes.runs - bytes.failedRuns : bytes[queue];
 }
 
+/** Retention spares this many unfinished runs that need attention. Changing it needs a new ledger format. */
+const SPARED_RUNS_MAX = 1_000;
+
 export function addEnded(state: FleetState, task: Task): void {
   const queue = queueOf(state, task);
   state[queue].add(task.spec.id);
+  if (task.unfinished?.needsAttention === true && state.sparedRuns.size < SPARED_RUNS_MAX)
+    state.sparedRuns.add(task.spec.id);
   countBytes(state, queue, bytesWithGate(state, task));
 }
 
@@ -70,6 +75,7 @@ export function addEnded(state: FleetState, task: Task): void {
 export function removeEnded(state: FleetState, task: Task): void {
   const queue = queueOf(state, task);
   state[queue].delete(task.spec.id);
+  if (task.unfinished !== undefined) state.sparedRuns.delete(task.spec.id);
   countBytes(state, queue, -bytesWithGate(state, task));
 }
 

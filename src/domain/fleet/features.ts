@@ -27,6 +27,7 @@ import { archiveFeature } from './archive-feature.ts';
 import { reachFeature } from '../retention/reach.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { noteOvertake, overtakesFeature } from '../workflows/overtakes.ts';
+import { sparedRunsFeature } from '../retention/spared-runs.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
 import { answersFeature } from '../answers/answers-feature.ts';
@@ -117,6 +118,7 @@ const features = Object.values({
   settings: settingsFeature,
   hangs: hangsFeature,
   overtakes: overtakesFeature,
+  sparedRuns: sparedRunsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

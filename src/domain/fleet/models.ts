@@ -26,6 +26,7 @@ import { overtakesModel } from '../workflows/overtakes-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
+import { sparedRunsModel } from '../retention/spared-runs-model.ts';
 import { restoresModel } from '../restores/restores-model.ts';
 import { sourcesModel } from '../sources/sources-model.ts';
 import { roomsModel } from '../rooms/rooms-model.ts';
@@ -70,6 +71,7 @@ const models = {
   settings: settingsModel,
   hangs: hangsModel,
   overtakes: overtakesModel,
+  sparedRuns: sparedRunsModel,
 };
 
 export type FeatureName = keyof typeof models;

@@ -30,9 +30,9 @@ const BLOCKS_MAX = 100;
 
 /** Beyond the limits of ended runs. */
 export function excessOfRuns(state: FleetState, settings: Settings): RunExcess {
-  const { max, bytesMax, spareBytes } = keptIn(state, settings, 'runs');
+  const { ids, max, bytesMax, spareBytes } = keptIn(state, settings, 'runs');
   // If memory may hold all the runs that are kept, those beyond the count are dropped instead.
-  const tasks = max < keptRunsMaxOf(state, settings) ? state.runs.size - max : -Infinity;
+  const tasks = max < keptRunsMaxOf(state, settings) ? ids.size - max : -Infinity;
   const bytes = state.bytes.runs - bytesMax;
   const isDue = tasks > slackOf(max) || bytes > slackBytesOf(bytesMax);
   return { tasks, bytes, isDue, sparesYoung: (spareBytes?.() ?? -1) >= 0 };
@@ -50,8 +50,8 @@ export function hasTooManyArchived(state: FleetState, settings: Settings, names?
   return max < Infinity && wholeRunsOf(state, names) > max + slackOf(max);
 }
 
-function wholeRunsOf({ runs, archivedRuns }: FleetState, names: KeptNames | undefined): number {
-  return runs.size + archivedRuns - (names?.reducedRuns ?? 0);
+function wholeRunsOf({ runs, sparedRuns, archivedRuns }: FleetState, names: KeptNames | undefined): number {
+  return runs.size - sparedRuns.size + archivedRuns - (names?.reducedRuns ?? 0);
 }
 
 /** Drops the runs that were archived first, down to `endedRunsMax`. */

@@ -54,6 +54,7 @@ function applyDismissed(state: FleetState, { id }: EventOf<'task.dismissed'>): v
   const task = present(state.tasks.get(id), 'task ', id);
   const bytes = taskBytes(task);
   delete task.unfinished;
+  state.sparedRuns.delete(id);
   addGrowth(state, task, taskBytes(task) - bytes);
   task.changed = state.sequence;
 }

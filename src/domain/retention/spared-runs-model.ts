@@ -1,0 +1,15 @@
+/** The unfinished runs that need attention, which retention spares. `src/domain/base/ended-tasks.ts` keeps their list. */
+import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { TaskId } from '../base/ids.ts';
+import { orderedSet } from '../base/state-parts.ts';
+
+export interface SparedRunsState {
+  readonly sparedRuns: Set<TaskId>;
+}
+
+export const sparedRunsModel = defineModel<object, SparedRunsState>()({
+  format: formatFor.unfinishedRuns,
+  events: {},
+  state: { sparedRuns: orderedSet() },
+});
