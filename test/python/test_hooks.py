@@ -153,6 +153,39 @@ def test_on_failure_follows_each_final_failure_once(app, serve, fleet, type):
     assert [each.payload_version for each in failures] == [2, None]
 
 
+@pytest.mark.parametrize("client", ["async", "blocking"])
+def test_only_a_running_hook_itself_retries_its_task_without_despite_hook(app, cluster, serve, fleet, client):
+    has_begun, may_retry = threading.Event(), threading.Event()
+
+    def wait():
+        has_begun.set()
+        until(may_retry.is_set)
+
+    def blocking(id):
+        fleet.run(id).retry()
+
+    async def on_loop(id):
+        async with await conclave.connect(cluster.url) as own:
+            await own.run(id).retry()
+
+    async def again(ctx, failed):
+        await ctx.step("wait", wait)
+        await ctx.step("again", on_loop if client == "async" else blocking, failed.id, retries=0)
+
+    @app.task(f"second-time-{client}", on_failure=again)
+    def second_time(ctx):
+        if not may_retry.is_set():
+            raise conclave.DoNotRetry("no stock")
+
+    serve()
+    run = fleet.submit(second_time)
+    until(has_begun.is_set)
+    with pytest.raises(conclave.ConclaveError, match="despiteHook"):
+        run.retry()
+    may_retry.set()
+    until(lambda: run.info()["status"] == "completed")
+
+
 def test_a_schedule_warns_once_that_it_drops_the_clients_entries(cluster, caplog):
     local = threading.local()
 

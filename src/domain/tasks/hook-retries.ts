@@ -5,7 +5,6 @@
 import { namesAndRest } from '../../lib/name-list.ts';
 import { ancestorsOf } from '../base/ancestors.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
-import { FORMAT_UNKNOWN, formatFor } from '../base/format-table.ts';
 import { mayBeUndoneByHook } from './undoing-hooks.ts';
 import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -76,13 +75,12 @@ export function refusalAfterHook(
   );
 }
 
-/** This SDK gives `despiteHook` for a hook that retries its own task. Other agents do not, so any retry may be that of their running hook. */
-function mayBeOwnRetry({ state, announcedFormat }: DecisionContext, { spec }: Task): boolean {
+/** An agent with `ownRetries` gives `despiteHook` for a hook that retries its own task. Others do not, so any retry may be that of their running hook. */
+function mayBeOwnRetry({ state, featuresOf }: DecisionContext, { spec }: Task): boolean {
   const { hooks = [] } = state.openHooks.get(spec.id) ?? {};
   return [...state.members.values()].some(
     (member) =>
-      hooks.some((hook) => member.held.has(hook)) &&
-      (announcedFormat?.(member) ?? FORMAT_UNKNOWN) < formatFor.hookSteps,
+      hooks.some((hook) => member.held.has(hook)) && featuresOf?.(member)?.includes('ownRetries') !== true,
   );
 }
 

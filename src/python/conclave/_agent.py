@@ -59,6 +59,7 @@ _FEATURES = [
     "daemons",
     "cancellation",
     "finishing",
+    "ownRetries",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._hooked import hooked_task
 from ._stored_errors import ErrorClasses, restored_error
 from .context import Context
 from .errors import DoNotRetry, invalid
@@ -49,6 +50,7 @@ def as_workflow(hook: OnFailure, errors: ErrorClasses) -> Callable[[Context, Any
             raise DoNotRetry("only the leader submits the task of on_failure, when another task has failed")
         id, type, error = failure["id"], failure["type"], restored_error(failure["error"], errors)
         name, parent, version = failure.get("name"), failure.get("parent"), failure.get("payloadVersion")
+        hooked_task.set(id)
         await hook(context, FailedTask(id, type, name, payload, error, parent, context.carried, version))
         if context._successor is not None:
             raise DoNotRetry("on_failure cannot use continue_as_new")
