@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { assistantOn, revisions, type Assistant, type Revision } from '../support/mcp-client.ts';
 import { rawExchange, requestText } from './fuzz-raw.ts';
 import { made, withGuardedSite, type TokenName } from './guarded-site.ts';
+import { root } from './site.ts';
 
 const site = withGuardedSite();
 
@@ -79,6 +80,21 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     const proposal = await fleet.openProposal({ type: 'plan', people: ['alan'] });
     expect(await call('vote', { proposal, decision: 'approve' })).toMatch(/^NOT_A_VOTER: linus /);
   });
+});
+
+test('a cancellation passes `cleanup` on to the leader, which refuses it beside `force`', async () => {
+  const { agent, open } = site();
+  const { id } = await agent.fleet.submit({ type: 'echo', delayMs: 3_600_000 });
+  const { call } = await assistant({ revision: '2026-07-28', as: 'all', person: true });
+  expect(await call('cancel_task', { id, force: true, cleanup: true })).toMatch(/^INVALID: .*cleanup/);
+  const tasks = new URL(`${root}/tasks`, open.url).href;
+  const body = JSON.stringify({ ids: [id], force: true, cleanup: true });
+  const responses = [
+    await fetch(`${tasks}/${id}?force=true&cleanup=true`, { method: 'DELETE' }),
+    await fetch(`${tasks}/cancel`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body }),
+  ];
+  for (const each of responses) expect(await each.text()).toContain('must not be given with');
+  expect(await call('cancel_task', { id, cleanup: true })).toEqual({ id, status: 'cancelled' });
 });
 
 test('a person is asked before a task is cancelled; a client that cannot ask is refused', async () => {

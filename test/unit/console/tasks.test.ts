@@ -287,3 +287,14 @@ describe('formatted JSON', () => {
     expect([file.isCut, file.pieces[0]?.text.length]).toEqual([true, 100]);
   });
 });
+
+it('a bulk retry says which tasks it leaves out for their failure hooks', () => {
+  const impact = { total: 3, running: 0, lostMs: null };
+  const { detail } = questionOf('retry', {
+    impact,
+    selected: 5,
+    command: null,
+    found: { skipped_after_hook: 2 },
+  });
+  expect(detail).toMatch(/^2 tasks are left out, because a failure hook .* choose “Retry”\.$/);
+});

@@ -1,6 +1,6 @@
 /** Actions on the selected tasks. A dry run counts them for the confirmation, then one request changes them all. */
 import { sumOf } from '../../../lib/sum.ts';
-import { preview } from '../../api/request.ts';
+import { preview, Refusal } from '../../api/request.ts';
 import type { Task } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
@@ -10,8 +10,10 @@ import { countTicks, isTicked, noTicks, type Ticks } from '../../parts/ticks.ts'
 import { plural } from '../../parts/wording.ts';
 import { route } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
-import { shownAt } from '../../state/shown.ts';
+import { overview, shownAt } from '../../state/shown.ts';
 import {
+  afterHookText,
+  HELD_TEXT,
   impactOf,
   past,
   questionOf,
@@ -52,7 +54,10 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
   const selected: Selection = ticks.isAll ? selectionOf(filter) : { ids: [...ticks.keys] };
 
   const prepare = async (how: Change, options: Selection = {}): Promise<void> => {
-    const plan = await dryRun(how, { ...selected, ...options });
+    const plan = await dryRun(how, { ...selected, ...options }).catch((error: unknown) => {
+      const isHeld = how === 'cancel' && overview.value?.status.hold !== undefined;
+      throw isHeld && error instanceof Refusal && error.status === 409 ? new Error(HELD_TEXT) : error;
+    });
     const {
       found,
       parts: [selection = {}],
@@ -63,8 +68,9 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
       throw new Error(sparedText(found.skipped_actors));
     if (found.count === 0 && found.skipped_instances !== undefined)
       throw new Error(sparedInstancesText(found.skipped_instances));
-    if (found.count === 0 && (found.skipped_hooks ?? found.skipped_after_hook) !== undefined)
-      throw new Error(warningsIn(found).join(' '));
+    if (found.count === 0 && found.skipped_after_hook !== undefined)
+      throw new Error(afterHookText(found.skipped_after_hook));
+    if (found.count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
     if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact =
       ticks.isAll && plan.tasks === null

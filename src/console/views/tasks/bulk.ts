@@ -77,6 +77,13 @@ export function sparedInstancesText(instances: number): string {
   return `${plural(instances, 'instance')} ${instances === 1 ? 'is' : 'are'} left out, because nothing would undo the promises that have begun. To end such an instance, open it and choose “Force cancel”.`;
 }
 
+export function afterHookText(tasks: number): string {
+  return `${plural(tasks, 'task')} ${tasks === 1 ? 'is' : 'are'} left out, because a failure hook may undo the work that a retry keeps. To retry such a task, open it and choose “Retry”.`;
+}
+
+export const HELD_TEXT =
+  'Nothing was cancelled: the fleet is held after a restore, and some of these runs may have finished since the backup. Open each, and choose “Force cancel” or “Cancel and clean up”. For many, use conclave cancel with --force or --cleanup.';
+
 interface Asked {
   readonly impact: Impact;
   readonly selected: number | null;
@@ -86,16 +93,17 @@ interface Asked {
 
 export function questionOf(change: Change, { impact, selected, command, found = {} }: Asked): Question {
   const { types = [], actors = 0, skipped_actors: spared = 0, skipped_hooks: hooks = 0 } = found;
-  const { skipped_instances: instances = 0 } = found;
+  const { skipped_instances: instances = 0, skipped_after_hook: afterHook = 0 } = found;
   const { total, running } = impact;
   const tasks = plural(total, 'task');
-  const rest = selected === null ? 0 : selected - total - spared - instances - hooks;
+  const rest = selected === null ? 0 : selected - total - spared - instances - hooks - afterHook;
   const isOne = total === 1;
   const byType = types.map((each) => ({ type: each.task_type, count: each.count }));
   const detail = [
     byType.length === 0 ? [] : `By type: ${countsByType(byType, total)}.`,
     spared === 0 ? [] : sparedText(spared),
     instances === 0 ? [] : sparedInstancesText(instances),
+    afterHook === 0 ? [] : afterHookText(afterHook),
     rest > 0 ? `${count(rest)} of the selected tasks cannot be ${past[change]}.` : [],
     rest < 0 && change === 'delete'
       ? `That is ${count(-rest)} more than the list shows: the filter also selects archived runs and tasks that have just ended.`
