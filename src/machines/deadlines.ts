@@ -37,7 +37,7 @@ export function withDeadlines(
   const { time } = tree.site;
   const started = effects.flatMap((each) => ('child' in each ? (tree.nodes.get(each.child.key) ?? []) : []));
   const followers = effects.flatMap((each) =>
-    each.kind === 'task' && each.isFollower === true ? (tree.nodes.get(each.child.key) ?? []) : [],
+    each.kind === 'task' && each.child.follows !== undefined ? (tree.nodes.get(each.child.key) ?? []) : [],
   );
   const hasSent = effects.some(({ kind }) => kind === 'send');
   return timers.map((each) => {

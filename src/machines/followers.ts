@@ -10,7 +10,7 @@ import type { TreeView } from './tree-model.ts';
 /** An instance whose delay is shorter looks this often whether the promise has begun. */
 const RECHECK_MS = 250;
 
-/** Names the promises that these effects stop in the payload of each promise that they start. */
+/** Names the promises that these effects stop in each promise that they start. */
 export function withFollowers({ nodes }: TreeView, effects: StepEffect[]): StepEffect[] {
   const follows = effects.flatMap((each) => {
     const node = each.kind === 'cancel' ? nodes.get(each.key) : undefined;
@@ -19,8 +19,7 @@ export function withFollowers({ nodes }: TreeView, effects: StepEffect[]): StepE
   if (follows.length === 0) return effects;
   return effects.map((each) => {
     if (each.kind !== 'task' || each.child.actor !== 'promise') return each;
-    const task = { ...each.child.task, payload: { follows, ...(each.child.task.payload as object) } };
-    return { ...each, child: { ...each.child, task }, isFollower: true };
+    return { ...each, child: { ...each.child, follows } };
   });
 }
 

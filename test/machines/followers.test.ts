@@ -13,6 +13,7 @@ async function onboarding({
   patienceMs = 3 * SECOND,
   isTimeout = false,
   obeys = false,
+  inputLength = 0,
 }) {
   const sim = simulateFleet({ seed: 1 });
   const log = [];
@@ -37,7 +38,10 @@ async function onboarding({
         on: { callOff: 'removing' },
         after: isTimeout ? { [SECOND]: 'removing' } : {},
       },
-      removing: { invoke: { src: 'remove', onDone: 'removed' }, after: { [patienceMs]: 'stuck' } },
+      removing: {
+        invoke: { src: 'remove', input: () => 'x'.repeat(inputLength), onDone: 'removed' },
+        after: { [patienceMs]: 'stuck' },
+      },
       removed: { entry: note('removed') },
       stuck: { entry: note('stuck') },
     },
@@ -63,6 +67,11 @@ test.each([
     'has all of a long timeout',
     { createMs: 8_000, removeMs: 99_000, patienceMs: 20_000 },
     ['created 7', 'removing 7', 'stuck 27'],
+  ],
+  [
+    'waits with a large input',
+    { createMs: 8_000, inputLength: 300_000 },
+    ['created 7', 'removing 7', 'removed 9'],
   ],
   ['waits for at most ten seconds', { createMs: 99_000 }, ['removing 10', 'removed 12']],
   ['does not wait for one that obeys its signal', { createMs: 0, obeys: true }, ['removing 0', 'removed 2']],

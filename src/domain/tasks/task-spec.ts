@@ -59,6 +59,8 @@ export interface Parent {
   readonly cancellable?: false | 'awaited';
   /** It is an actor of a statechart. */
   readonly actor?: ActorRole;
+  /** Only of a promise: the keys of the stopped promises that it waits for. */
+  readonly follows?: readonly string[];
 }
 
 /** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */

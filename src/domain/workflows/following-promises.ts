@@ -1,22 +1,14 @@
-/** A promise waits for those that the transition which started it has stopped. Its payload begins with their keys, as `follows`. */
-import { ACTOR_WAIT_MS, runningRoleOf } from '../base/actor-tasks.ts';
+/** A promise waits for those that the transition which started it has stopped. */
+import { ACTOR_WAIT_MS } from '../base/actor-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { childrenOf } from './descendants.ts';
 
-const FOLLOWS = /^\{"follows":(\[(?:"(?:[^"\\]|\\.)*",?)*\])/;
-
-function followedKeysOf({ spec }: Task): readonly string[] {
-  const isReadable = runningRoleOf(spec) === 'promise' && typeof spec.payload === 'string';
-  const list = isReadable ? FOLLOWS.exec(spec.payload)?.[1] : undefined;
-  return list === undefined ? [] : (JSON.parse(list) as string[]);
-}
-
 /** Whether the task is such a promise, and one of those has yet to settle. */
 export function followsOpenPromise({ tasks }: FleetState, task: Task): boolean {
-  const keys = followedKeysOf(task);
-  const instance = keys.length === 0 ? undefined : task.spec.parent && tasks.peek(task.spec.parent.id);
-  if (instance === undefined) return false;
+  const { id: parent, follows: keys } = task.spec.parent ?? {};
+  const instance = keys && parent && tasks.peek(parent);
+  if (keys === undefined || instance === undefined) return false;
   return childrenOf(instance).some(({ key, id }) => {
     const stopped = keys.includes(key) ? tasks.peek(id as TaskId) : undefined;
     return stopped !== undefined && !isEnded(stopped);
@@ -26,7 +18,7 @@ export function followsOpenPromise({ tasks }: FleetState, task: Task): boolean {
 /** How long such a promise has waited since it got an agent, and whether it still does. Null for any other task. */
 export function waitOfFollower(task: Task, now: number): { waitedMs: number; isWaiting: boolean } | null {
   const [first] = task.attempts;
-  if (first?.attempt !== 1 || followedKeysOf(task).length === 0) return null;
+  if (first?.attempt !== 1 || task.spec.parent?.follows === undefined) return null;
   const begunAt = first.startedAt ?? first.endedAt;
   const waitedMs = Math.min((begunAt ?? now) - first.assignedAt, ACTOR_WAIT_MS);
   return { waitedMs, isWaiting: begunAt === null && waitedMs < ACTOR_WAIT_MS };

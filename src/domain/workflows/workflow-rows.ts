@@ -21,6 +21,7 @@ export const parentRow = rowOf<Parent>('a parent', {
   level: column.count,
   cancellable: column.added(),
   actor: column.added(),
+  follows: column.added(),
 });
 
 const valueRow = rowOf<DurableValue>('a saved value', {

@@ -13,6 +13,7 @@ import {
   MOVE_DATA_LENGTH_MAX,
   NAME_LENGTH_MAX,
   NOTE_LENGTH_MAX,
+  OPEN_CHILDREN_MAX,
   STATES_MAX,
   UNFINISHED_STEPS_MAX,
   WAKE_TYPES_MAX,
@@ -252,6 +253,8 @@ export const ChangesSchema = Closed({
         task: SubmittedTaskSchema,
         cancellable: childCancellable,
         actor,
+        /** Of a promise: the keys of the stopped promises that it waits for. Only in ledger format 11 or later. */
+        follows: Type.Optional(Type.Array(Label, { maxItems: OPEN_CHILDREN_MAX })),
         settled,
         cause,
         carriedOf,

@@ -1,4 +1,5 @@
 /** One task that waits, without a fleet: the smallest model of the ledger on which the driver can run. */
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import type { AnyStateMachine } from 'xstate';
 import { chartOf, type ChartSettings, type CompiledChart } from '../../../src/machines/chart.ts';
 import { runInstance } from '../../../src/machines/driver.ts';
@@ -96,6 +97,7 @@ export class ModelTask {
         open: new Set(this.children.keys()),
         isLowered: this.isLowered,
         fetchChart: async (version: number) => this.shapes.get(version),
+        format: FORMAT_LATEST,
         changesBytesMax: 150_000,
         cancellation: null,
         commit: async (changes: Changes) => (store(changes) && !dies() ? undefined : stop()),
