@@ -123,8 +123,8 @@ export const cancellation: readonly Mutant[] = [
   {
     breaks: 'a cleanup overtakes a running step',
     file: 'src/sdk/steps/journal/cancellation.ts',
-    find: 'isUnderWay ? this.#stepsEndAt : 0',
-    replace: 'isUnderWay ? 0 : 0',
+    find: 'isUnderWay || isSending ?',
+    replace: 'isSending ?',
     tests: of(
       'workflows/interrupted-work',
       'a wait that began %s lets a running step end before the cleanup',

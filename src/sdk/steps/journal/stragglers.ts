@@ -6,9 +6,19 @@
 import { GROUP_WAIT_MS, TIMED_OUT_TRY_WAIT_MS } from '../../../domain/base/workflow-bounds.ts';
 import { hasEffect, OVERTAKEN_RECORD, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
-import type { AttemptParts } from './attempt-parts.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { awaitChainOf, isCutAtGroup, type AwaitChain } from './await-chains.ts';
+import type { StepNames } from './names.ts';
+import type { OpenWork } from './open-work.ts';
 import type { Operation } from './operation.ts';
+import type { PendingChanges } from './pending-changes.ts';
+
+interface Parts {
+  readonly attempt: WorkflowAttempt;
+  readonly work: OpenWork;
+  readonly names: StepNames;
+  readonly outbox: PendingChanges;
+}
 
 interface Failure {
   readonly operation: Operation;
@@ -23,14 +33,14 @@ interface Failure {
 }
 
 export class Stragglers {
-  readonly #parts: Pick<AttemptParts, 'attempt' | 'work' | 'names' | 'outbox'>;
+  readonly #parts: Parts;
   /** The failure that each operation is or follows, as long as its branch has had no effect since. */
   #failures: WeakMap<Operation, Failure> | undefined;
   /** The steps that are in the group of some failure. */
   #grouped: WeakSet<Operation> | undefined;
   #waiting: Set<Operation> | undefined;
 
-  constructor(parts: Pick<AttemptParts, 'attempt' | 'work' | 'names' | 'outbox'>) {
+  constructor(parts: Parts) {
     this.#parts = parts;
   }
 
