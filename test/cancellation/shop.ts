@@ -36,6 +36,7 @@ export async function shop({ seed = 1, settings = {} } = {}) {
   return {
     sim,
     fleet,
+    log,
     effects,
     note,
     slow,

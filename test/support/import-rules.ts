@@ -214,7 +214,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/sdk/agent/warm-up.ts': ['type:src/runtime/', 'src/simulation/warm-up-script.ts', 'node:'],
   // The two rules may not import each other either.
   ...Object.fromEntries(
-    ['journal', 'kinds', 'warnings', 'lenient', 'strict'].map((folder) => [
+    ['journal', 'kinds', 'warnings', 'lenient', 'strict', 'undo'].map((folder) => [
       `src/sdk/steps/${folder}/`,
       stepsCore,
     ]),

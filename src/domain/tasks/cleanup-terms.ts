@@ -15,6 +15,7 @@ import { hasRecordedWork } from '../workflows/recorded-work.ts';
 import { getsLastTry, NO_CLEANUP_RECORD, recordKinds } from '../workflows/step-kinds.ts';
 import type { TaskId } from '../base/ids.ts';
 import { stopOf } from '../workflows/stops.ts';
+import { hasPendingUndos } from '../workflows/undos.ts';
 import { isActive } from './end-task.ts';
 
 /** What `task.cleanupStarted` says beside its cause. */
@@ -54,10 +55,12 @@ function hasBegun(task: Task, { kind }: AnnouncedType): boolean {
   return (kind === 'workflow' && mayHaveRun) || hasRecordedWork(task);
 }
 
-/** Whether a cancellation of this failed task runs its cleanup. One that has handled its failure in any way stays failed. */
+/** Whether a cancellation of this failed task runs its cleanup. Unless it has undos, one that has handled its failure in any way stays failed. */
 export function owesCleanup(state: FleetState, task: Task): boolean {
   const last = currentAttempt(task);
   if (task.status !== 'failed' || last === undefined || task.durable?.cleanup !== undefined) return false;
+  if (task.durable?.isUndone === true) return false;
+  if (hasPendingUndos(task)) return cleanupTermsOf(state, task) !== null;
   if (task.hookedFailures !== undefined || task.error?.code === 'EXPIRED' || hasGoneOn(task)) return false;
   if (last.blame?.isPayload === true || wasNotApproved(task) || lacksItsName(state, task)) return false;
   return cleanupTermsOf(state, task)?.isAnnounced === true;

@@ -7,13 +7,17 @@ import { isOpenWait } from '../workflows/rival-waits.ts';
 import { hasEffect, isStepKind, recordKinds } from '../workflows/step-kinds.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
 import { blameOf, STEPS_LISTED } from './retry-advice.ts';
+import { FRESH_KEYS_WARNING } from './undo-repairs.ts';
 
 type Saved = WorkflowState['saved'];
 
 export function repairWarningsOf(task: Task, discards: Discards): string[] {
   const saved = task.durable?.saved;
   if (saved === undefined) return [];
-  if (discards.fresh === true) return warningsOfRepeated(task, [...saved.values()]);
+  if (discards.fresh === true) {
+    const hasUndone = [...saved.values()].some(({ journal }) => journal?.undo === 'undoes');
+    return [...(hasUndone ? [FRESH_KEYS_WARNING] : []), ...warningsOfRepeated(task, [...saved.values()])];
+  }
   if (discards.only !== undefined) return warningsOfOnly(task, saved, discards.only);
   return discards.from === undefined ? [] : warningsOfFrom(task, saved, discards);
 }

@@ -2,6 +2,7 @@
 import type { ChildMessage } from '../workflows/workflow-state.ts';
 import {
   failedCalleesOf,
+  hasFailedCleanup,
   mayHaveUndone,
   unreadFailuresOf,
   whyUnwanted,
@@ -14,6 +15,8 @@ import { redeliveryWarningsOf, whyUndeliverable } from './refused-messages.ts';
 import { reopenableVotesOf } from '../votes/ask-again.ts';
 import { recordKinds, waitOf } from '../workflows/step-kinds.ts';
 import { reopenableVoteOf, wasNotApproved, wasVotedDown } from '../base/not-approved.ts';
+import { hasPendingUndos } from '../workflows/undos.ts';
+import { undoneText } from './undo-repairs.ts';
 
 /** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from`, `fresh` or `only`. */
 export interface RetryAdvice {
@@ -119,6 +122,8 @@ function obstacleBesideVote(state: FleetState, task: Task): RetryAdvice | null {
       allows: 'none',
       text: `task ${id} no longer has its name, which went to another task; submit it again`,
     };
+  if (task.durable?.isUndone === true) return { allows: 'restart', text: undoneText(task) };
+  if (task.status === 'failed' && hasPendingUndos(task) && hasFailedCleanup(task)) return null;
   if (task.status === 'failed' && mayHaveUndone(task)) {
     const text = `task ${id} has expired and cleaned up, which may have undone its steps; retry it with from or fresh`;
     return { allows: 'restart', text };

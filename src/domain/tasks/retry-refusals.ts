@@ -17,6 +17,7 @@ import { hasActorState } from '../base/task-kind.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 import { obstacleToFinishing } from './unfinished.ts';
 import { finishingText } from './finishing-text.ts';
+import { refusalOfRepair } from './undo-repairs.ts';
 
 export interface RetryRequest extends Omit<Discards, 'dropped' | 'finishes'>, AskAgain, DespiteHook {
   /** Continues a cancelled run that is unfinished. */
@@ -66,7 +67,8 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   if (task.unfinished !== undefined)
     return refused(
       'CONFLICT',
-      `task ${spec.id} is cancelled; a retry with \`finish\` (\`--finish\`) ${finishingText(task.unfinished)}`,
+      obstacleToFinishing(state, task) ??
+        `task ${spec.id} is cancelled; a retry with \`finish\` (\`--finish\`) ${finishingText(task.unfinished)}`,
     );
   if (spec.refused !== undefined && option !== undefined)
     return wrongField(option, `must not be given, since task ${spec.id} only keeps a refused message`);
@@ -99,6 +101,9 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
       'CONFLICT',
       `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}${now === true ? NO_PAUSE : ''}${dropHint(task)}`,
     );
+  const dropped = skip === true ? [blameOf(task)?.message ?? 0] : [];
+  const lostUndo = refusalOfRepair(task, { ...given({ from, only, fresh, skip }), dropped });
+  if (lostUndo !== null) return lostUndo;
   const obstacle = obstacleOf(state, task, request);
   const isRestart = from !== undefined || fresh === true;
   const dropsCause =

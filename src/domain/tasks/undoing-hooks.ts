@@ -17,13 +17,17 @@ export function noteHookSteps({ tasks, format }: FleetState, hook: Task, id: Tas
   if (hasBegunStep(hook)) present(tasks.get(id), 'task ', id).hasHookStep = true;
 }
 
-/** The one test of which steps count. A step has no record until a try has ended, so an attempt that was cut off may have begun one. */
+/** The one test of which steps count: those without `undo: false`. A step has no record until a try has ended, so an attempt that was cut off may have begun one. */
 function hasBegunStep(hook: Task): boolean {
   const last = currentAttempt(hook);
   if (last === undefined) return false;
   const hasReported = last.end === 'completed' || last.end === 'failed' || last.end === 'suspended';
-  if (!hasReported || last.blame?.step !== undefined || (hook.cold?.values ?? 0) > 0) return true;
+  if (!hasReported || (hook.cold?.values ?? 0) > 0) return true;
+  const { step } = last.blame ?? {};
+  if (step !== undefined && hook.durable?.saved.get(step)?.journal?.undo !== 'none') return true;
   return [...(hook.durable?.saved.values() ?? [])].some(
-    ({ kind }) => hasEffect(kind) || kind === recordKinds.try || kind === recordKinds.failure,
+    ({ kind, journal }) =>
+      journal?.undo !== 'none' &&
+      (hasEffect(kind) || kind === recordKinds.try || kind === recordKinds.failure),
   );
 }

@@ -31,6 +31,8 @@ export function obstacleToFinishing(state: FleetState, task: Task): string | nul
   const { spec, status, unfinished } = task;
   if (unfinished === undefined)
     return `task ${spec.id} is ${status}; only a cancelled run that is unfinished can be finished`;
+  if (task.durable?.isUndone === true)
+    return `task ${spec.id} has been undone, so it cannot continue; finish its work by hand, and cancel it with force`;
   // Its steps could undo the work of the run that has the name now.
   return lacksItsName(state, task)
     ? `task ${spec.id} no longer has its name, which went to another task; finish its work by hand, and cancel it with force`

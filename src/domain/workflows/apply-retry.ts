@@ -26,6 +26,7 @@ import { forgottenBy, isForgottenKey } from './forgetting.ts';
 import { overdueSleeps } from './rival-waits.ts';
 import { durableFields } from './durable-fields.ts';
 import { fieldsWith } from '../base/field-tables.ts';
+import { pendingUndosIn } from './undos.ts';
 import { copiedFields } from '../base/message-fields.ts';
 
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
@@ -46,6 +47,9 @@ export function prepareRetry(
   if (durable.call !== undefined && (fresh === true || !durable.mailbox.has(durable.call)))
     endCall(state, durable);
   if (from !== undefined) delete durable.late;
+  // The retry may have forgotten a commit.
+  if (from !== undefined && durable.pendingUndos !== undefined)
+    durable.pendingUndos = pendingUndosIn(durable.saved).size;
   if (fresh !== true) return;
   for (const name of fieldsWith(durableFields, 'fresh', 'drop')) Reflect.deleteProperty(durable, name);
   durable.note = null;

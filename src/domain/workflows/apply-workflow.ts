@@ -61,6 +61,7 @@ import { noEffects, withEffects } from './effect-counts.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import { noteCleanupWaits } from './cleanup-waits.ts';
 import { copiedFields } from '../base/message-fields.ts';
+import { countUndos } from './undos.ts';
 import { forgetUsedTries } from './used-tries.ts';
 
 /** A run whose step keeps failing keeps less of its history, so that 100,000 such runs fit into the default memory. */
@@ -106,6 +107,8 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
       if (onceStateOf(value) !== null && state.format >= introducedIn.atMostOnce) durable.hasOnceStep = true;
       if (value.journal?.mark === 'held' && state.format >= introducedIn.heldSends)
         durable.hasHeldSends = true;
+      if (state.format >= formatFor.undos && (value.journal?.undo ?? durable.pendingUndos) !== undefined)
+        countUndos(durable, value, durable.saved.get(value.name));
       setValue(
         durable,
         plainStep ?? { at: state.at, ...storedValueOf(durable, value), ...withEarlierErrors(durable, value) },
@@ -184,6 +187,8 @@ export function endCall(state: FleetState, durable: WorkflowState): void {
     if (value.kind !== recordKinds.machine) removeValue(durable, value);
   if (durable.repairs !== undefined) delete durable.repairs;
   if (durable.hasOnceStep === true) delete durable.hasOnceStep;
+  if (durable.pendingUndos !== undefined) delete durable.pendingUndos;
+  if (durable.isUndone === true) delete durable.isUndone;
   if (durable.hasHeldSends === true) delete durable.hasHeldSends;
   if (durable.callAt !== undefined) durable.callAt = undefined;
   if (durable.call !== undefined) durable.call = undefined;

@@ -51,4 +51,6 @@ export const durableFields = {
   unlistedWaits: { stored: 'added', successor: 'drop', fresh: 'keep' },
   hasBegunPromise: { stored: 'added', successor: 'drop', fresh: 'keep' },
   stateLeads: { stored: 'added', successor: 'drop', fresh: 'drop' },
+  pendingUndos: { stored: 'added', successor: 'drop', fresh: 'drop' },
+  isUndone: { stored: 'added', successor: 'drop', fresh: 'drop' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

@@ -8,6 +8,7 @@ import { latestOf } from './chains.ts';
 import { currentAttempt, isEnded, type FleetState, type Task } from '../base/state.ts';
 import type { ChildMessage } from './workflow-state.ts';
 import { lacksItsName } from './names.ts';
+import { hasPendingUndos } from './undos.ts';
 
 /** The unread ends of the task's children that failed or were cancelled, and have not been retried since. */
 export function unreadFailuresOf(state: FleetState, { durable }: Task): ChildMessage[] {
@@ -58,8 +59,9 @@ export function whyUnwanted(state: FleetState, { spec }: Task): string | null {
   return above === null ? null : `${who} has failed, and ${above}`;
 }
 
-/** Whether this failed task was ended by the failure of a step or child of its cleanup. */
+/** Whether this failed task was ended by the failure of a step or child of its cleanup, or its cleanup has left undos. */
 export function hasFailedCleanup(task: Task): boolean {
+  if (task.status === 'failed' && task.durable?.cleanup !== undefined && hasPendingUndos(task)) return true;
   return currentAttempt(task)?.blame?.isCleanup === true;
 }
 

@@ -87,6 +87,12 @@ export interface JournalEntry {
   readonly isAdded?: true;
   /** The result holds stored errors. */
   readonly hasErrors?: true;
+  /** What the work has declared. Like the next two fields, only in ledger format 11 or later. */
+  readonly undo?: UndoNote;
+  /** With an undo: the generation in the work's key, unless that is the one with which the run began. */
+  readonly generation?: number;
+  /** The failure is final, so the undos run if it leaves the handler. */
+  readonly isFinal?: true;
   /** Why the work has no result. */
   readonly mark?: JournalMark;
   /** The latest tries that failed and were followed by another, oldest first. An event has only the new ones. */
@@ -110,6 +116,17 @@ export const journalMarks = [
   'dormant',
   'held',
 ] as const;
+
+/**
+ * - `pending`: the work has an undo, and may have had its side effect.
+ * - `commits`: it is a point of no return, and may have had its side effect. Its success forgets the earlier undos.
+ * - `refused`: it has an undo or commits, and has had no side effect.
+ * - `none`: it has `undo: false`.
+ * - `undoes`: it is an undo.
+ * - `undone`: every undo has run, and the run ends.
+ */
+export type UndoNote = (typeof undoNotes)[number];
+export const undoNotes = ['pending', 'commits', 'refused', 'none', 'undoes', 'undone'] as const;
 
 export type MoveKind = (typeof moveKinds)[number];
 export const moveKinds = ['start', 'event', 'timer', 'actor', 'cancel', 'migration'] as const;

@@ -23,6 +23,7 @@ import type { ModeFor } from './replay-modes.ts';
 import type { StepName } from './steps.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
 import { JournalAdapter } from './library/adapter.ts';
+import { Undos } from './undo/undos.ts';
 
 /** One for each listed handler. */
 export interface SharedByAttempts {
@@ -77,6 +78,10 @@ export class AttemptSteps implements StepsAccess {
     return this.#openJournal();
   }
 
+  undosFor(journal: Journal): Undos {
+    return new Undos(journal);
+  }
+
   libraryJournal(): JournalAdapter {
     return (this.#adapter ??= new JournalAdapter(this.#openJournal()));
   }
@@ -129,7 +134,7 @@ export class AttemptSteps implements StepsAccess {
   #openJournal(): Journal {
     return (this.#journal ??= new Journal(
       workflowOf(this.#context),
-      () => this.rules,
+      this,
       this.#shared.handler,
       (this.#mode ??= this.#modeOf(this.rules, this.#context)),
     ));
@@ -158,6 +163,7 @@ function refuseSteps<Context extends object>(context: Context, type: string): Co
   const refuse = (): unknown => refuseCode(context, `tasks.${type}`, `uses a step or wait: ${USE_WORKFLOW}`);
   steps.step = steps.sleep = steps.call = steps.ask = steps.receive = steps.accept = refuse;
   steps.request = steps.start = steps.send = steps.outcome = steps.cancel = steps.cancelReminder = refuse;
+  steps.commit = steps.undoAll = refuse;
   return context;
 }
 

@@ -28,6 +28,8 @@ export { misuse, nowInStep } from './journal/names.ts';
 export { checkedOptions, checkedStepOptions, schemaCheck } from './kinds/options.ts';
 export { libraryStep } from '../options/step-defaults.ts';
 export { scopeOfCall } from './key-scope.ts';
+export { declarationOf, undoMistakes } from './journal/declaration.ts';
+export { isFinalError, isRefusal } from './journal/undo-verdicts.ts';
 export { derivedUuid } from './uuid.ts';
 export { bytesOf } from './kinds/parts.ts';
 export { inBackground } from './kinds/waits.ts';

@@ -1,6 +1,6 @@
 /** Classifies an error by its fields, never by its message. `src/python/conclave/_classify.py` has the same table. */
 import { failureClasses, type FailureClass } from '../../domain/base/failure-class.ts';
-import { CAUSES_MAX, fieldOf, partsOf } from './error-chain.ts';
+import { CAUSES_MAX, chainOf, fieldOf, partsOf } from './error-chain.ts';
 
 interface Signs {
   /** Its `code`, `name` and the name of its class. */
@@ -36,6 +36,12 @@ const table: readonly (readonly [FailureClass, (signs: Signs) => boolean])[] = [
 /** Never throws. */
 export function classify(thrown: unknown): FailureClass {
   return classIn(thrown, new Map()) ?? 'other';
+}
+
+/** Whether a service has answered with a 4xx status, other than that of a timeout. Never throws. */
+export function isClientError(thrown: unknown): boolean {
+  const statuses = [...chainOf(thrown)].flatMap((each) => signsOf(each).status ?? []);
+  return statuses.length > 0 && statuses.every((status) => status < 500 && status !== 408);
 }
 
 /** Undefined if neither the error nor any behind it has a sign. So a wrapper has the class of its cause. */

@@ -23,7 +23,12 @@ import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/stat
 import { rejectionBounds } from '../../domain/base/ended-calls.ts';
 import { COPIES_MAX } from '../../lib/text-edit.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import { journalMarks, callStepStatuses, moveKinds } from '../../domain/workflows/workflows-model.ts';
+import {
+  journalMarks,
+  callStepStatuses,
+  moveKinds,
+  undoNotes,
+} from '../../domain/workflows/workflows-model.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -136,6 +141,10 @@ const journalFields = {
   isAdded: Type.Optional(Type.Literal(true)),
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
+  // These three are only for ledger format 11 or later.
+  undo: Type.Optional(Type.Enum([...undoNotes])),
+  generation: Type.Optional(Count),
+  isFinal: Type.Optional(Type.Literal(true)),
 };
 const tryCauseFields = {
   message: Text(TRY_ERROR_LENGTH_MAX),
@@ -526,6 +535,8 @@ export const CancellationSchema = Type.Object({
   failedStep: Type.Optional(Label),
   /** Keys of the open requests to actors. Their answers still come, and the agent waits for them as for running steps. */
   awaitedRequests: Type.Optional(Type.Array(Label)),
+  /** The task had failed after a lost attempt, so its first steps without a record may have had their effect. They do not run again. */
+  wasCutOff: Type.Optional(Type.Literal(true)),
   /** These steps run although the task is cancelled, and so does what follows them. Only to an agent with the feature `finishing`. */
   finishes: Type.Optional(Type.Array(Label)),
 });

@@ -109,7 +109,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   }
   if (task.typeApproval?.isGranted === true || durable?.predecessor !== undefined)
     assignment.isApproved = true;
-  if (attempt.attempt > 1 && followsLoss(task)) assignment.followsLoss = true;
+  if (attempt.attempt > 1 && durable?.cleanup?.failed === undefined && hasLostAttempt(task))
+    assignment.followsLoss = true;
   const startAt = lateStartOf(task);
   if (startAt !== undefined) assignment.startAt = startAt;
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
@@ -209,11 +210,12 @@ export function cancellationOf(state: FleetState, task: Task): Cancellation | un
   if (cleanup.isAnnounced !== true) return cancellation;
   const lastEnded = Math.min(cleanup.attempt, task.attempt - 1);
   const hasBegun = lastEnded > preliminaryAttemptsOf(task) || predecessor !== undefined || undefined;
+  const wasCutOff = (cleanup.failed !== undefined && hasLostAttempt(task)) || undefined;
   const awaitedRequests = awaitedRequestsOf(state, task);
   return {
     ...cancellation,
     awaitsChildren: true,
-    ...given({ hasBegun, failedStep: cleanup.failed?.step }),
+    ...given({ hasBegun, failedStep: cleanup.failed?.step, wasCutOff }),
     ...(awaitedRequests.length > 0 && { awaitedRequests }),
   };
 }
@@ -222,9 +224,8 @@ export function cancellationOf(state: FleetState, task: Task): Cancellation | un
  * Whether an earlier attempt may have been cut off in a step. A later one that has suspended or failed in a step has got past that place.
  * One that began after the cancellation records the beginnings that matter itself.
  */
-function followsLoss(task: Task): boolean {
+function hasLostAttempt(task: Task): boolean {
   const { cleanup, divergence } = task.durable ?? {};
-  if (cleanup?.failed !== undefined) return false;
   for (let i = task.attempts.length - 2; i >= 0; i -= 1) {
     const { attempt, end, endedAt, blame } = task.attempts[i] as Attempt;
     if (attempt <= preliminaryAttemptsOf(task) || blame?.step !== undefined) return false;

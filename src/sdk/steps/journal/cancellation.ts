@@ -3,7 +3,12 @@
  * begins after that is its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the
  * outcome that led to it.
  */
-import { CANCEL_GRACE_MS, CLEANUP_MS, LAST_TRY_WITHIN_MS } from '../../../domain/base/workflow-bounds.ts';
+import {
+  CANCEL_GRACE_MS,
+  CLEANUP_MS,
+  LAST_TRY_WITHIN_MS,
+  UNFINISHED_STEPS_MAX,
+} from '../../../domain/base/workflow-bounds.ts';
 import { mayHaveActed } from '../../../domain/base/failure-class.ts';
 import { PATIENCE_MS } from '../../../domain/base/patience.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
@@ -25,6 +30,7 @@ import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { Cancelled, isCancellation } from '../../../values/errors/cancelled.ts';
 import { chainOf } from '../../../values/errors/error-chain.ts';
 import { warningOfHiddenEffects } from '../warnings/hidden-effects.ts';
+import { lacksDeclaration, roleOf } from './declaration.ts';
 import { Loops, mayCompensate } from './loops.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { PendingWait, Operation } from './operation.ts';
@@ -43,6 +49,8 @@ export class GracefulCancellation {
   cleanupMs = CLEANUP_MS;
   /** A cancellation would run the handler's `catch`. */
   hasCleanup = false;
+  /** The run has declared undos, so nothing is taken for a cleanup. */
+  isInSaga = false;
   /** A loop has been left without an outcome, so the run ends once nothing else is open. */
   hasEndedBranch = false;
   readonly #open: ReadonlySet<Operation>;
@@ -61,6 +69,8 @@ export class GracefulCancellation {
   /** For the work that was open at the first throw, how often it had been awaited by then. */
   #awaitsBefore: ReadonlyMap<Operation, number> | undefined;
   #refused: RefusedSteps | undefined;
+  /** The effects that have declared nothing, and that have got `Cancelled` in a saga. */
+  readonly #withheld = new Set<string>();
   #hasActed = false;
   #repeats = 0;
   #hasBegunCleanup = false;
@@ -109,6 +119,7 @@ export class GracefulCancellation {
 
   /** Whether a cancellation leaves this operation alone, and its children too. */
   spares(operation: Operation): boolean {
+    if (operation.isShielded) return true;
     if (this.#informed?.has(operation) === true || operation.precedesCancellation) return true;
     return (
       operation.isCompensation || (operation.behaviour.cancellable === false && !this.hasFailedAt(operation))
@@ -116,8 +127,8 @@ export class GracefulCancellation {
   }
 
   /** Whether the run had failed at this operation when it was cancelled. It then throws `Cancelled` in place of that failure. */
-  hasFailedAt({ name }: Operation): boolean {
-    return this.#attempt.cancellation?.failedStep === name;
+  hasFailedAt({ name, isShielded }: Operation): boolean {
+    return !isShielded && this.#attempt.cancellation?.failedStep === name;
   }
 
   /**
@@ -126,12 +137,14 @@ export class GracefulCancellation {
    * - Nothing throws before all cancelled children have ended. Until then the time is infinite.
    * - Nothing throws while a step is under way, for a limited time. A cleanup could otherwise overtake the effect that it is to undo. And if the
    *   wait has lost a race, nobody would see its `Cancelled`. The same holds for a request to an actor.
+   * - Nothing throws while a commit protects any work.
    */
   throwTime(): number {
     const { at = Infinity } = this.#attempt.cancellation ?? {};
     let stoppedAt = at;
     for (const each of this.#open) {
       if (each.scope !== null || this.#informed?.has(each) === true) continue;
+      if (each.isShielded) return Infinity;
       const isUnderWay = isRunningStep(each) || (each.wait?.isPause === true && this.timeFor(each) !== null);
       // Such a step has a deadline of its own, at which the run fails.
       if (isUnderWay && this.seeksOutcome(each)) return Infinity;
@@ -200,6 +213,8 @@ export class GracefulCancellation {
       );
       return this.#cleaningUp(operation, this.#branchOf(previous) ?? operation);
     }
+    if (operation.isShielded) return 'runs';
+    if (this.isInSaga) return this.#begunInSaga(operation, saved);
     if (this.isCleanup(cause)) return this.#begunAfterCancelled(operation, saved, cause, previous);
     const isAfterFailure =
       previous?.hasFailed === true && !previous.wasInterrupted && mayCompensate(operation);
@@ -312,7 +327,14 @@ export class GracefulCancellation {
   get leftUndone(): Pick<AttemptBlame, 'unfinished'> {
     const { cancellation, format } = this.#attempt;
     if (cancellation?.isExpiry !== false || format < formatFor.unfinishedRuns) return {};
-    return given({ unfinished: this.#refused?.summary(this.#hasActed) });
+    return { ...given({ unfinished: this.#refused?.summary(this.#hasActed) }), ...this.withheld };
+  }
+
+  /** Like `leftUndone`, for a run whose undos follow. */
+  get withheld(): Pick<AttemptBlame, 'unfinished'> {
+    const steps = [...this.#withheld].slice(0, UNFINISHED_STEPS_MAX);
+    const isReported = steps.length > 0 && this.#attempt.cancellation?.isExpiry === false;
+    return isReported ? { unfinished: { steps, needsAttention: true } } : {};
   }
 
   unhandled(error: unknown): void {
@@ -332,6 +354,20 @@ export class GracefulCancellation {
 
   error(): Cancelled {
     return new Cancelled(this.#attempt.cancellation?.isExpiry ?? false);
+  }
+
+  /** After a `Cancelled`, only work with `cancellable: false` begins, and none that would need an undo. */
+  #begunInSaga(operation: Operation, saved: SavedValue | undefined): Fate {
+    if (this.#informed === null) return 'runs';
+    const isExempt = operation.behaviour.cancellable === false && (roleOf(operation) ?? 'none') === 'none';
+    if (isExempt || saved !== undefined) {
+      this.#informed.set(operation, operation);
+      return this.#cleaningUp(operation, undefined);
+    }
+    if (lacksDeclaration(operation)) this.#withheld.add(operation.name);
+    if ((this.#repeats += 1) <= REPEATS_MAX) return 'throws';
+    this.hasEndedBranch = true;
+    return 'ends';
   }
 
   #begunAfterCancelled(
@@ -377,6 +413,7 @@ export class GracefulCancellation {
     const { cancellation, saved } = this.#attempt;
     if (!hasEffect(kind) || behaviour.stopsAtOnce === true) return;
     if (isWait(kind) && startedAt < (cancellation?.at ?? Infinity)) return;
+    if (this.isInSaga && lacksDeclaration(operation)) this.#withheld.add(name);
     operation.isPastFailure ||= this.hasFailedAt(operation);
     const tries = saved.get(name);
     const worst = worstClass ?? (tries?.kind === recordKinds.try ? worstClassIn(tries.value) : undefined);

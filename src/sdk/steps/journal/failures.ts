@@ -204,6 +204,11 @@ export class Failures {
     for (const failure of this.#awaitedIn(scope)) this.#unstored.delete(failure);
   }
 
+  /** Call when no code is left that could await a failure. */
+  observeAll(): void {
+    for (const { operation } of this.#unstored) operation.isObserved = true;
+  }
+
   /** A failure that nobody has awaited. */
   unawaited(): Unstored | undefined {
     for (const failure of this.#unstored) if (!failure.operation.isObserved) return failure;

@@ -12,6 +12,7 @@ import type { ErrorClass } from '../steps.ts';
 import type { ValueToSave } from '../../../runtime/agent/reports/stored-changes.ts';
 import type { AsyncContext } from '../../tasks/own-context.ts';
 import type { OpenWait } from '../../../domain/workflows/waits.ts';
+import type { Declaration } from './declaration.ts';
 
 /** One call of a step's function. */
 export type StepTry = StepScope<Operation>;
@@ -110,6 +111,7 @@ export interface Behaviour {
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;
+  readonly declared?: Declaration | undefined;
   /** The classes that a stored error may get back. */
   readonly errors?: readonly ErrorClass[] | undefined;
   /** Withdraws a wait, or ends a step in the pause between two tries. */
@@ -180,6 +182,10 @@ export class Operation implements PromiseUse {
   precedesCancellation = false;
   /** It is the first effect after a caught failure, or continues that with `cancellable: false`. It may be a refund, so a cancellation spares it. */
   isCompensation = false;
+  /** The commit that keeps a cancellation from stopping it, unless that is refused. An undo is its own. */
+  shield: Operation | undefined;
+  /** Only in a run that has declared something: its failure makes the undos run if it leaves the handler. */
+  isFinal = false;
   /** Its branch has gone on from a failure. */
   isPastFailure = false;
   /** A retry with `finish` has named it, or an operation that has led to it. */
@@ -247,6 +253,10 @@ export class Operation implements PromiseUse {
   /** Unique within a task, and the same in every attempt. */
   get id(): string {
     return `${this.use}:${this.name}`;
+  }
+
+  get isShielded(): boolean {
+    return this.shield?.hasFailed === false;
   }
 
   get isOpen(): boolean {

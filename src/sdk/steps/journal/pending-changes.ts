@@ -27,6 +27,8 @@ export interface PendingChangesOptions {
 export class PendingChanges {
   /** Whether it holds something that should not wait for the next write. */
   isUrgent = false;
+  /** Whether it holds something that must be stored before the next effect. */
+  blocksEffects = false;
   /** Commits that are not answered yet. */
   inFlight = 0;
   readonly #options: PendingChangesOptions;
@@ -34,7 +36,6 @@ export class PendingChanges {
   /** The tries whose outcomes are among the items. */
   #tries: object[] = [];
   #bytes = 0;
-  #blocksEffects = false;
   #isBroken = false;
   /** The latest unanswered commit with more than a step's result. Effects and further commits wait for it. */
   #barrier: Promise<void> | null = null;
@@ -56,7 +57,7 @@ export class PendingChanges {
     this.#items.push(changes);
     this.#bytes += bytes;
     this.isUrgent ||= urgency !== 'lazily';
-    this.#blocksEffects ||= urgency === 'beforeEffects';
+    this.blocksEffects ||= urgency === 'beforeEffects';
   }
 
   /** Call after adding the outcome of a step. The try's output counts as saved only with the commit that stores that outcome. */
@@ -105,7 +106,7 @@ export class PendingChanges {
 
   /** Resolves when an effect may follow, or is null if it may at once. */
   beforeEffect(): Promise<void> | null {
-    return this.#blocksEffects ? this.flush() : this.#barrier;
+    return this.blocksEffects ? this.flush() : this.#barrier;
   }
 
   /** The caller takes over what it holds. */
@@ -114,7 +115,7 @@ export class PendingChanges {
     const changes = merged(this.#items);
     this.#items = [];
     this.#bytes = 0;
-    this.isUrgent = this.#blocksEffects = false;
+    this.isUrgent = this.blocksEffects = false;
     return this.withShown(changes);
   }
 

@@ -27,11 +27,14 @@ import { carriesSends, type HeldSends } from './held-sends.ts';
 import { History } from './history.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { currentContext } from '../../tasks/own-context.ts';
+import type { UndoRule } from './undo-rule.ts';
 
 export interface JournalParts extends AttemptParts {
   readonly mode: ReplayMode;
   /** Only for a method of an actor. */
   readonly heldSends: HeldSends | null;
+  /** Null until the handler declares an undo or a commit, unless its records have one. */
+  readonly undos: UndoRule | null;
 }
 
 /** An outcome as it is delivered, recorded or new. */
@@ -41,6 +44,8 @@ export interface Delivery {
   readonly order: number;
   readonly record: Pick<EndRecord, 'mark' | 'message'> | null | undefined;
   readonly isReplayed: boolean;
+  /** Only of a recorded outcome. */
+  readonly saved?: SavedValue;
   /** Only of a new outcome: it is in the ledger before any step that it leads to. */
   readonly precedesEffects?: boolean;
 }
@@ -199,8 +204,12 @@ export class ScopeSequencer {
   }
 
   start(operation: Operation): void {
-    const { attempt, cancellation } = this.#parts;
+    const { cancellation } = this.#parts;
     const { behaviour, saved, context } = operation;
+    if (this.#parts.undos?.withholds(operation) === true) {
+      this.schedule();
+      return;
+    }
     operation.state = 'running';
     if (this.#startsLater(operation)) return;
     this.replay?.starting(operation);
@@ -214,7 +223,7 @@ export class ScopeSequencer {
     else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
     else
       (context?.runInAsyncScope(() => behaviour.run(operation)) ?? behaviour.run(operation)).then(
-        (end) => this.#finish(operation, end, attempt.now()),
+        (end) => this.#ran(operation, end),
         (error: unknown) => this.reject(operation, error),
       );
   }
@@ -486,6 +495,12 @@ export class ScopeSequencer {
     else this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
   }
 
+  #ran(operation: Operation, end: End): void {
+    const { attempt, undos } = this.#parts;
+    const ending = undos === null || this.#scope !== null ? end : undos.finished(operation, end);
+    if (ending !== null) this.#finish(operation, ending, attempt.now());
+  }
+
   /** `at`: when it ended, unless it is a wait that was due. */
   #finish(operation: Operation, end: End, at: number): void {
     const { attempt, work } = this.#parts;
@@ -524,11 +539,12 @@ export class ScopeSequencer {
       this.replay?.restoredFailure(operation, saved, outcome.error);
     this.#lateWork.replayed(operation, saved);
     this.latestEndAt = Math.max(this.latestEndAt, recordedTimeOf(saved));
-    this.#deliver({ operation, outcome, order, record, isReplayed: true });
+    this.#deliver({ operation, outcome, order, record, isReplayed: true, saved });
   }
 
   #deliverNew(ordered: OrderedEnd): void {
-    const { operation, end, order } = ordered;
+    const { operation, end } = ordered;
+    const order = operation.behaviour.declared?.role === 'undoes' ? 0 : ordered.order;
     this.#ends.take(ordered);
     this.latestEndAt = Math.max(this.latestEndAt, newTimeOf(ordered));
     const { outcome, record, stored } = end;

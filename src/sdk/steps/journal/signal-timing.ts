@@ -89,7 +89,11 @@ export class SignalTiming {
     if (this.#state === 'aborted' || this.#state === 'renewed') return false;
     if (this.#recorded === undefined || this.#recorded.after !== (this.latest?.id ?? null)) {
       // A refund that is under way may be using it.
-      if (this.#state === 'open' || [...work.operations].some((each) => each.isCompensation)) return false;
+      if (
+        this.#state === 'open' ||
+        [...work.operations].some((each) => each.isCompensation || each.isShielded)
+      )
+        return false;
       this.#record(RECORD_NAME);
     }
     this.#state = 'aborted';

@@ -7,6 +7,7 @@ import { classesCheck } from '../../../values/errors/error-class.ts';
 import { defaultChecks } from '../../options/step-defaults.ts';
 import type { StepOptions, WaitOptions } from '../steps.ts';
 import { WAIT_MS_MAX } from '../../../domain/base/workflow-bounds.ts';
+import { undoChecks } from '../journal/declaration.ts';
 
 type Check = (value: unknown) => string | null;
 
@@ -43,6 +44,7 @@ const stepChecks = {
   schema: schemaCheck,
   ...waitChecks,
   atMostOnce: flagCheck,
+  ...undoChecks,
 };
 
 export function checkedStepOptions(options: StepOptions): StepOptions {

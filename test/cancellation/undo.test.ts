@@ -1,0 +1,410 @@
+/** Steps that declare `undo` or `commits`: when the undos run, what they get, and what the handler may do meanwhile. */
+import { describe, expect, test } from 'vitest';
+import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { DAY, errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
+
+class Declined extends Error {}
+const rejects = (error) => () => Promise.reject(error as Error);
+const soldOut = rejects(new DoNotRetry('sold out'));
+
+async function sagas(options?) {
+  const s = await shop(options);
+  return {
+    ...s,
+    /** A step that notes its name, and whose undo notes that with a minus. */
+    book: (step, name, ms = 100, more = {}) =>
+      step(name, s.act(name, ms), { undo: s.act(`-${name}`), ...more }),
+    /** The task's status after this time, and all effects. */
+    async after(task, ms = MINUTE) {
+      await s.sim.pass(ms);
+      return [await task.status(), ...s.effects].join(' ');
+    },
+    async deploy(handler, options = {}) {
+      s.crash();
+      await s.join([defineWorkflow('order', options).handle(handler)]);
+    },
+    divergence: async (task) => (await s.fleet.task(task.id)).diverged?.message,
+  };
+}
+
+describe('the undos run', () => {
+  test.for([
+    ['a listed error', new Declined('no'), {}, 'failed a b -b -a'],
+    ['DoNotRetry', new DoNotRetry('no'), {}, 'failed a b -b -a'],
+    ['an invalid request', errors.invalid(), {}, 'failed a b -b -a'],
+    ['the end of a given count', errors.unavailable(), { retries: 1 }, 'failed a b -b -a'],
+    ['a long outage', errors.unavailable(), {}, 'failed a b'],
+  ] as const)('for a final error only: %s', async ([, error, options, expected]) => {
+    const s = await sagas();
+    const task = await s.begin(
+      async (_, { step }) => {
+        await s.book(step, 'a');
+        await s.book(step, 'b');
+        await step('c', rejects(error), { undo: false, ...options });
+      },
+      { options: { errors: { Declined } } },
+    );
+    expect(await s.after(task, expected.includes('-') ? MINUTE : 3 * HOUR)).toBe(expected);
+    expect((await task.outcome()).error?.message).toBe(error.message);
+  });
+
+  test('for a cancellation after a bug has failed the run, even if its failure hook has run', async () => {
+    const s = await sagas();
+    const task = await s.begin(
+      async (_, { step }) => {
+        await s.book(step, 'a');
+        throw new TypeError('bug');
+      },
+      { forMs: MINUTE, hooks: { onFailure: () => s.note('hook') } },
+    );
+    expect(await s.after(task)).toBe('failed a hook');
+    expect(await s.cancel(task)).toBe('cancelled -a');
+  });
+
+  test('at the expiry, and before onFailure', async () => {
+    const s = await sagas();
+    const task = await s.begin(
+      async (_, { step, sleep }) => {
+        await s.book(step, 'a');
+        await sleep('wait', DAY);
+      },
+      { submit: { expiresMs: MINUTE }, hooks: { onFailure: () => s.note('hook') } },
+    );
+    expect(await s.after(task, HOUR)).toBe('failed a -a hook');
+    expect((await task.outcome()).error?.code).toBe('EXPIRED');
+  });
+
+  test.for([
+    [{ force: true }, {}],
+    [{}, { cleanup: false }],
+  ])('not with %o or %o', async ([cancel, options]) => {
+    const s = await sagas();
+    const handler = (_, { step, sleep }) => s.book(step, 'a').then(() => sleep('wait', DAY));
+    expect(await s.cancel(await s.begin(handler, { options }), MINUTE, cancel)).toBe('cancelled');
+  });
+
+  test('after the work under way, and no further work begins', async () => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) =>
+      Promise.all([
+        s.book(step, 'slow', 20 * SECOND).then(() => s.book(step, 'next')),
+        step('car', soldOut, { undo: s.act('-car') }),
+      ]),
+    );
+    expect(await s.after(task)).toBe('failed slow -slow');
+  });
+
+  test('past one that fails, and a retry continues only that', async () => {
+    const s = await sagas();
+    let isUp = false;
+    const task = await s.begin(async (_, { step, sleep }) => {
+      await step('a', s.act('a'), {
+        undo: ({ attempt }) => (attempt < 4 ? rejects(errors.refused())() : s.note('-a')),
+      });
+      await step('b', s.act('b'), { undo: () => (s.note('try'), (isUp ? s.act('-b') : soldOut)()) });
+      await s.book(step, 'c');
+      await sleep('wait', DAY);
+    });
+    expect(await s.cancel(task, HOUR)).toBe('failed -c try -a');
+    expect((await task.outcome()).error?.message).toContain('b (undo) failed: sold out');
+    await expect(s.fleet.retry(task.id, { fresh: true })).rejects.toMatchObject({ code: 'CONFLICT' });
+    isUp = true;
+    await s.fleet.retry(task.id);
+    expect(await s.after(task)).toBe('cancelled a b c -c try -a try -b');
+    expect(await s.fleet.task(task.id)).not.toHaveProperty('unfinished');
+  });
+
+  test('through a cancellation and a crash, and the run never goes on from them', async () => {
+    const s = await sagas();
+    let isSoldOut = true;
+    const task = await s.begin(async (_, { step }) => {
+      await step('a', s.act('a'), { undo: s.act('-a', 20 * SECOND) });
+      await s.book(step, 'b');
+      if (isSoldOut) throw new DoNotRetry('sold out');
+      await step('ship', s.act('ship'), { commits: true });
+    });
+    isSoldOut = false;
+    s.crash();
+    await s.join();
+    await s.sim.pass(SECOND);
+    await task.cancel();
+    await s.sim.pass(MINUTE);
+    expect([await task.status(), ...new Set(s.effects)].join(' ')).toBe('cancelled a b -b -a');
+  });
+});
+
+describe('an undo', () => {
+  const status = (code) => Object.assign(new Error('no'), { status: code });
+
+  test.for([
+    [[new Declined('no')], false],
+    [[status(404), status(429), status(402)], false],
+    [[errors.timeout(), status(402)], true],
+    [[status(408)], true],
+    [[new DoNotRetry('gave up', { cause: errors.timeout() })], true],
+    [[new Error('unknown')], true],
+  ] as const)('runs unless each try was refused (%#)', async ([thrown, runs]) => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) =>
+      step('a', ({ attempt }) => rejects(thrown[attempt - 1])(), {
+        retries: thrown.length - 1,
+        errors: { Declined },
+        undo: ({ result }) => s.note(String(result)),
+      }),
+    );
+    expect(await s.after(task)).toBe(runs ? 'failed undefined' : 'failed');
+  });
+
+  test('gets the result and the key of its step, also after a repair has renewed later keys', async () => {
+    const s = await sagas();
+    const seen: unknown[] = [];
+    const task = await s.begin(async (_, { step, sleep }) => {
+      await step('a', ({ key }) => ({ key }), {
+        undo: ({ result, stepKey, key }) => seen.push(result.key, stepKey, key),
+      });
+      await step('b', s.act('b'), { undo: false });
+      await sleep('wait', DAY);
+    });
+    await s.fleet.retry(task.id, { from: 'b' });
+    await s.sim.pass(MINUTE);
+    await s.cancel(task);
+    expect(seen).toEqual([seen[0], seen[0], expect.stringMatching(/\.1\/a \(undo\)$/)]);
+  });
+
+  test.for([false, true])('runs for a step that was cut off (atMostOnce: %s)', async (atMostOnce) => {
+    const s = await sagas();
+    const task = await s.begin(
+      (_, { step }) => step('a', () => s.slow(DAY), { atMostOnce, undo: s.act('-a') }),
+      { submit: { maxRetries: atMostOnce ? 1 : 0 } },
+    );
+    s.crash();
+    await s.sim.pass(MINUTE);
+    await s.join();
+    if (!atMostOnce) await task.cancel();
+    expect(await s.after(task)).toBe(`${atMostOnce ? 'failed' : 'cancelled'} -a`);
+  });
+
+  test('runs once a cancelled step has had its time to learn its outcome', async () => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) => step('a', rejects(errors.timeout()), { undo: s.act('-a') }));
+    expect(await s.cancel(task, 2 * HOUR)).toBe('cancelled -a');
+  });
+
+  test.for(['fails', 'is cancelled'])('runs for each completed child of a call that %s', async (how) => {
+    const s = await sagas();
+    const part = defineWorkflow('part');
+    const child = part.handle(({ payload }, { sleep }) =>
+      payload !== 1 ? `part ${String(payload)}` : how === 'fails' ? soldOut() : sleep('wait', DAY),
+    );
+    const undo = ({ index, result }) => s.slow(10 * SECOND).then(() => s.note(`${index}:${result}`));
+    const tasks = [0, 1, 2].map((each) => part.task(each));
+    const task = await s.begin((_, { call }) => call('parts', tasks, { undo }), { others: [child] });
+    if (how !== 'fails') await task.cancel();
+    await s.sim.pass(3 * SECOND);
+    s.crash();
+    await s.join();
+    await s.sim.pass(HOUR);
+    expect([...new Set(s.effects)]).toEqual(['2:part 2', '0:part 0']);
+  });
+
+  test('of a request, a send and a start may itself send, and a rejected request has none', async () => {
+    const s = await sagas();
+    const wallet = defineActor('wallet', {
+      state: () => ({ balance: 10 }),
+      methods: {
+        debit({ state }, amount) {
+          if (amount > state.balance) throw new DoNotRetry('too little');
+          return (state.balance -= amount);
+        },
+      },
+    });
+    const to = { type: wallet, name: 'w' };
+    const debit = (input) => ({ type: 'debit', argument: input });
+    const task = await s.begin(
+      async (_, { request, send, start }) => {
+        await request('pay', to, debit(3), {
+          undo: ({ result }) => (s.note(result), send('refund', to, debit(-3))),
+        });
+        await send('tell', to, debit(0), { undo: s.act('-tell') });
+        await start('audit', { type: 'audit' }, { undo: ({ result }) => s.note(typeof result.id) });
+        await request('tip', to, debit(99), { undo: s.act('-tip') });
+      },
+      { others: [wallet.handle()] },
+    );
+    expect(await s.after(task)).toBe('failed string -tell 7');
+    expect(await s.fleet.actor(wallet, 'w').state()).toEqual({ balance: 10 });
+  });
+});
+
+describe('a commit', () => {
+  const rental =
+    (s, unlock, options = {}) =>
+    async (_, { step, sleep }) => {
+      await s.book(step, 'hold');
+      await step('unlock', unlock, { commits: true, ...options }).catch((error: unknown) => {
+        s.note('caught');
+        throw error;
+      });
+      await step('bill', s.act('bill', MINUTE));
+      await sleep('wait', DAY);
+      await step('survey', s.act('survey'));
+    };
+
+  test('that has begun runs through a cancellation, as does what follows up to a wait', async () => {
+    const s = await sagas();
+    const unlock = ({ attempt }) => (attempt < 5 ? rejects(errors.refused())() : s.note('unlock'));
+    expect(await s.cancel(await s.begin(rental(s, unlock)), HOUR)).toBe('cancelled unlock bill');
+  });
+
+  test('that is refused runs the undos', async () => {
+    const s = await sagas();
+    expect(await s.after(await s.begin(rental(s, soldOut)))).toBe('failed hold caught -hold');
+  });
+
+  test.for(['retry', 'cancel'])(
+    'with an unknown outcome fails the run, and a %s continues it',
+    async (how) => {
+      const s = await sagas();
+      let isUp = false;
+      const unlock = () => (isUp ? s.note('unlock') : rejects(errors.timeout())());
+      const task = await s.begin(rental(s, unlock, { retries: 0 }));
+      expect(await s.after(task)).toBe('failed hold');
+      isUp = true;
+      await (how === 'retry' ? s.fleet.retry(task.id) : task.cancel());
+      expect(await s.after(task, 2 * MINUTE)).toBe(
+        `${how === 'retry' ? 'suspended' : 'cancelled'} hold unlock bill`,
+      );
+    },
+  );
+
+  test('and undoAll each end the undos, and the handler goes on', async () => {
+    const s = await sagas();
+    const task = await s.begin(async (_, { step, sleep, commit, undoAll }) => {
+      await s.book(step, 'a');
+      await commit();
+      await Promise.all([s.book(step, 'b', 2 * SECOND), step('c', soldOut, { undo: false })]).catch(undoAll);
+      await sleep('first', MINUTE);
+      await s.book(step, 'd');
+      await sleep('second', MINUTE);
+      return undoAll();
+    });
+    expect(await s.after(task, HOUR)).toBe('completed a b -b d -d');
+  });
+
+  test.for(['commit', 'undoAll'])('%s() is refused beside an open step with an undo', async (name) => {
+    const s = await sagas();
+    const task = await s.begin((_, context) =>
+      Promise.all(
+        [100, 2 * SECOND].map((ms) => s.book(context.step, `item-${ms}`, ms).then(() => context[name]())),
+      ),
+    );
+    expect(await s.divergence(task)).toContain('a saga for each item needs a child');
+    expect(s.effects).toEqual(['item-100', 'item-2000']);
+  });
+});
+
+describe('a run with undos', () => {
+  test.for(['step', 'return', 'continueAsNew'])(
+    'waits for corrected code at an undeclared %s',
+    async (what) => {
+      const s = await sagas();
+      const handler =
+        (isCorrected) =>
+        async (_, { step, commit, continueAsNew }) => {
+          await s.book(step, 'a');
+          if (isCorrected) await commit();
+          if (what === 'step') await step('b', () => null);
+          return what === 'continueAsNew' && !isCorrected ? continueAsNew() : null;
+        };
+      const task = await s.begin(handler(false));
+      expect(await s.divergence(task)).toContain('commits: true');
+      await s.deploy(handler(true));
+      expect(await s.after(task)).toBe('completed a');
+    },
+  );
+
+  test('cannot swallow Cancelled, and needs attention for an undeclared effect', async () => {
+    const s = await sagas();
+    const task = await s.begin(async (_, { step, sleep }) => {
+      const quietly = (work) => work.catch(({ name }) => name);
+      await s.book(step, 'a');
+      await quietly(sleep('wait', DAY));
+      await quietly(sleep('again', SECOND));
+      await quietly(s.book(step, 'b', 100, { cancellable: false }));
+      await quietly(step('refund', s.act('refund')));
+      await quietly(step('mail', s.act('mail'), { cancellable: false, undo: false }));
+      await quietly(step('ship', s.act('ship'), { commits: true }));
+    });
+    expect(await s.cancel(task)).toBe('cancelled mail -a');
+    expect((await s.fleet.task(task.id)).unfinished).toEqual({ steps: ['refund'], needsAttention: true });
+    await expect(s.fleet.retry(task.id, { finish: true })).rejects.toMatchObject({ code: 'CONFLICT' });
+  });
+
+  test('diverges from code that has lost an undo, and takes one that is added', async () => {
+    const s = await sagas();
+    const handler =
+      (undos) =>
+      async (_, { step, sleep }) => {
+        for (const name of 'ab')
+          await step(name, s.act(name), { undo: undos.includes(name) && s.act(`-${name}`) });
+        await sleep('wait', DAY);
+      };
+    const task = await s.begin(handler('b'));
+    await s.deploy(handler('a'));
+    expect(await s.cancel(task)).toBe('suspended');
+    expect(await s.divergence(task)).toContain('b has run with an undo');
+    await s.deploy(handler('ab'));
+    expect(await s.after(task)).toBe('cancelled a b -b -a');
+  });
+
+  test('takes no repair that forgets one, and once it is undone only a fresh retry', async () => {
+    const s = await sagas();
+    const task = await s.begin(async (_, { step, sleep }) => {
+      await s.book(step, 'a');
+      await sleep('wait', MINUTE);
+      await step('b', soldOut, { commits: true });
+    });
+    const retry = (options?) => s.fleet.retry(task.id, options);
+    await expect(retry({ from: 'a' })).rejects.toThrow('would forget the undos of a');
+    expect(await s.after(task, HOUR)).toBe('failed a -a');
+    for (const options of [{}, { from: 'b' }, { only: 'b' }])
+      await expect(retry(options)).rejects.toThrow('has been undone');
+    expect(await s.fleet.retryMany({ type: 'order' })).toMatchObject({ count: 0, skipped: 1 });
+    expect((await s.fleet.planRetry(task.id, { fresh: true })).warnings).toEqual([
+      expect.stringContaining('payment'),
+    ]);
+    await retry({ fresh: true });
+    expect(await s.after(task, HOUR)).toBe('failed a -a a -a');
+  });
+
+  test('waits in format 10, before its first side effect', async () => {
+    const s = await sagas({ settings: { formatMax: 10 } });
+    const task = await s.begin(async (_, { step, commit }) => {
+      await step('mail', s.act('mail'), { undo: false });
+      await s.book(step, 'a');
+      await commit();
+    });
+    expect(await s.after(task, 2 * MINUTE)).toBe('scheduled mail');
+    s.sim.hostOf('leader').crash();
+    await s.sim.joinFleet({ id: 'leader', log: s.log, tasks: [] });
+    expect(await s.after(task, 2 * MINUTE)).toBe('completed mail a');
+  });
+});
+
+test.for([
+  [{ undo: false }, true],
+  [{}, false],
+] as const)(
+  'a retry after a failure hook whose step has %o is accepted: %s',
+  async ([options, isAccepted]) => {
+    const s = await sagas();
+    const onFailure = (_, { step }) => step('alert', s.act('alert'), options);
+    const task = await s.begin(soldOut, { hooks: { onFailure } });
+    expect(
+      await s.fleet.retry(task.id).then(
+        () => true,
+        () => false,
+      ),
+    ).toBe(isAccepted);
+  },
+);
