@@ -31,9 +31,9 @@ export function withShape(
   if (durable.charts.includes(identity.digest)) return durable;
   const fits = utf8Length(shape) <= Math.min(SHAPE_BYTES_MAX, durable.changesBytesMax);
   const chart = fits ? { ...identity, shape } : identity;
-  const { at, saved, messages, open, isLowered, changesBytesMax, cancellation } = durable;
+  const { at, saved, messages, open, isLowered, changesBytesMax, cancellation, format } = durable;
   return {
-    ...{ at, saved, messages, open, isLowered, changesBytesMax, cancellation },
+    ...{ at, saved, messages, open, isLowered, changesBytesMax, cancellation, format },
     now: () => durable.now(),
     instance: durable.instance,
     fetchChart: (version) => durable.fetchChart(version),
