@@ -5,6 +5,7 @@ import dataclasses
 import enum
 import http.server
 import json
+import re
 import smtplib
 import subprocess
 import sys
@@ -20,7 +21,7 @@ from pydantic import BaseModel, Field, TypeAdapter, ValidationError, field_valid
 from pydantic_core import PydanticCustomError
 from support import result, until_status
 
-from conclave._stored_errors import restored_error, stored_error
+from conclave._stored_errors import reported_error, restored_error, stored_error
 from conclave._values import encode
 
 
@@ -131,6 +132,26 @@ def test_a_response_keeps_its_status_and_headers_and_nothing_else(get):
     for name in ("json", "url", "request"):
         with pytest.raises(AttributeError, match=f"read {name} inside the step"):
             getattr(got.response, name)
+
+
+@pytest.mark.parametrize("get", [with_requests, with_httpx, with_urllib])
+@pytest.mark.parametrize("is_reached", [True, False])
+def test_no_value_of_a_query_is_stored_or_reported(get, is_reached):
+    query = "?address=Oslo&key=private"
+    with http.server.HTTPServer(("127.0.0.1", 0), Busy, bind_and_activate=False) as server:
+        server.server_bind()
+        if is_reached:
+            server.server_activate()
+            threading.Thread(target=server.handle_request, daemon=True).start()
+        error = raised(lambda: get(f"http://127.0.0.1:{server.server_port}/path{query}", {}))
+    assert not re.search(b"Oslo|private", encode([stored_error(error), reported_error(error)]))
+    assert str(again(error)) == str(error).replace(query, "?address=redacted&key=redacted")
+
+
+def test_another_attribute_keeps_its_address():
+    link = "https://pay.example/confirm?session=17"
+    got = again(having(url=link, status=402, body={"message": link}))
+    assert (got.url, got.body["message"]) == (link, link)
 
 
 def refuse_with_response():

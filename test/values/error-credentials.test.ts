@@ -1,6 +1,7 @@
 /** Whoever may read a task sees no credentials in its errors. */
 import { expect, test } from 'vitest';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
+import { taskErrorOf } from '../../src/runtime/agent/attempts/task-error.ts';
 import { restored, storedError } from '../../src/values/errors/stored-error.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { masked } from '../../src/wire/encoding/error-credentials.ts';
@@ -9,6 +10,7 @@ import { stage } from '../simulation/support/workflow-stage.ts';
 import { storedTextsIn } from './support/observe.ts';
 
 const [SECRET, REDACTED] = ['hunter2', '[redacted]'];
+const LINK = 'https://pay.example/confirm?session=17';
 const config = {
   method: 'post',
   baseURL: `https://ada:${SECRET}@sms.example`,
@@ -45,11 +47,50 @@ test.each([
     { url: `https://ada:${SECRET}@a.example/?page=2&access_token=${SECRET}` },
     { url: 'https://ada:redacted@a.example/?page=2&access_token=redacted' },
   ],
+  [
+    { response: { status: 503, url: `https://a.example/?key=${SECRET}`, data: { status: 402, url: LINK } } },
+    { response: { status: 503, url: 'https://a.example/?key=redacted', data: { status: 402, url: LINK } } },
+  ],
+  [{ status: 402, url: LINK, body: { message: LINK } }],
   [{ request: { method: 'card', amount: 5 }, config: { retries: 3 } }],
   [{ invalidToken: 'a', nextPageToken: 'b', passwordChangedAt: at, path: ['password', 'again'] }],
 ])('%j is stored without its credentials', (fields, expected = fields) => {
   const stored = storedError(new Error('outer', { cause: Object.assign(new Error(), fields) }));
   expect({ ...restored(stored).cause }).toEqual(expected);
+});
+
+test.each([
+  'GET https://a.example/b?key=*&sig=* failed',
+  "for url 'https://a.example/b?token=*'.",
+  'with url: /b?key=* (Caused by a reset)',
+  'https://a.example/b?wsdl&empty=&city=* Street&key=*#top',
+  String.raw`{"url":"https://a.example/b?a=*\u0026key=*"}`,
+  'at load (file:///app/a.mjs?t=*:8:4)',
+  'why? a = b && c, where id=? and x=1',
+])('a message and a stack have no value of a query: %s', (text) => {
+  const error = new Error(`first\n    ${text.replaceAll('*', SECRET)}`);
+  const message = `first\n    ${text.replaceAll('*', 'redacted')}`;
+  expect([storedError(error).message, taskErrorOf(error).message]).toEqual([message, message]);
+  expect(storedError(restored(storedError(error))).message).toBe(message);
+  expect(JSON.stringify([storedError(error), taskErrorOf(error)])).not.toContain(SECRET);
+});
+
+test('a replay and a caller get the link in a field, and a view does not', async () => {
+  const error = Object.assign(new Error('pay first'), { link: LINK });
+  const type = defineWorkflow('pay');
+  const handler = type.handle(async (_, { step, sleep }) => {
+    const { link } = await step('charge', () => Promise.reject(error), { retries: 0 }).catch(
+      (each: unknown) => each,
+    );
+    await sleep('replay', 60_000);
+    return link;
+  });
+  const { fleet, pass } = await stage([handler]);
+  const task = await fleet.submit(type, null);
+  await pass(10_000);
+  const shown = JSON.stringify(await fleet.workflow(task.id, { preview: 1_000 }));
+  expect([shown.includes('session=redacted'), shown.includes(LINK)]).toEqual([true, false]);
+  expect([await task.result(), rejectionView(storedError(error)).link]).toEqual([LINK, LINK]);
 });
 
 test('the ledger gets none from a step, a child, or an error in a result', async () => {

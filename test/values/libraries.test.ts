@@ -24,6 +24,7 @@ const folder = await folderWith(
     'sequelize@6.37.8',
   ],
   ...['axios@1.23.0', 'got@16.4.0', 'decimal.js@10.6.0', 'luxon@3.7.2', 'dayjs@1.11.23'],
+  ...['ky@2.3.0', '@octokit/request@10.0.20'],
 );
 const load = (name) => createRequire(join(folder, 'package.json'))(name);
 /** The password of every connection, and the field in which postgres.js has the key that cancels queries. */
@@ -173,10 +174,13 @@ describe('databases', () => {
 describe('HTTP clients', () => {
   const headers = { authorization: 'Bearer swordfish' };
   const server = createServer((request, response) => {
-    if (request.url === '/reset') request.socket.destroy();
+    if (request.url.startsWith('/reset')) request.socket.destroy();
     else
       response
-        .writeHead(Number(request.url.slice(1)), { 'content-type': 'application/json', 'retry-after': '7' })
+        .writeHead(Number(request.url.slice(1, 4)), {
+          'content-type': 'application/json',
+          'retry-after': '7',
+        })
         .end('{"id":1}');
   });
   const url = (path) => `http://127.0.0.1:${server.address().port}/${path}`;
@@ -225,6 +229,28 @@ describe('HTTP clients', () => {
       (error) => [error instanceof HTTPError, error.response.statusCode, error.response.body],
       [true, 429, '{"id":1}'],
     );
+  });
+
+  const importing = (name) => import(join(folder, 'node_modules', name));
+  const clients = {
+    got: (address) => load('got').default(address, { retry: { limit: 0 } }),
+    ky: (address) => load('ky').default(address, { retry: 0 }),
+    Octokit: async (address) =>
+      (await importing('@octokit/request/dist-bundle/index.js')).request(`GET ${address}`),
+    axios: (address) => load('axios').get(address, { proxy: false }),
+    async fetch(address) {
+      const response = await fetch(address);
+      throw new Error(`${response.url} has failed`, { cause: response });
+    },
+    'fetch of a relative address': (address) => fetch(new URL(address).search),
+  };
+  test.each(Object.keys(clients))('%s leaves no value of a query in the ledger', async (name) => {
+    for (const path of [503, 'reset'])
+      await expectError(
+        () => clients[name](url(`${path}?key=swordfish&sig=swordfish`)),
+        (error) => error instanceof Error,
+        true,
+      );
   });
 });
 

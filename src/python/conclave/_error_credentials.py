@@ -1,4 +1,4 @@
-"""Keeps credentials out of the attributes of stored errors. It must agree with `error-credentials.ts`."""
+"""Keeps credentials out of stored errors. It must agree with `error-credentials.ts`."""
 
 import re
 from typing import Any
@@ -11,6 +11,10 @@ _REQUEST_NAMES = ("config", "request", "req", "options")
 _ADDRESS_NAMES = ("url", "uri", "href", "baseURL")
 _HTTP_METHODS = ("get", "head", "post", "put", "patch", "delete", "options")
 _ADDRESS = re.compile(r"[a-z][a-z\d+.-]*://\S+", re.IGNORECASE)
+#: A parameter and its value, which ends before the punctuation of a sentence, or the line and column of a stack frame.
+_PARAMETER = re.compile(
+    r'((?:[?&]|\\u0026)[^\s"<>\\?&#=]+=)[^\s"<>\\&#]+?' r"""(?=(?::\d+:\d+)?['),.;:\]]{0,3}(?:[\s"<>\\&#]|$))"""
+)
 #: Deeper than any value that can be stored.
 _DEPTH_MAX = 40
 
@@ -19,7 +23,7 @@ def without_credentials(value: Any, is_secret: bool = False, holders: tuple[int,
     """Copies texts, and plain dictionaries, lists and tuples. Any other value stays as it is."""
     cls = type(value)
     if cls is str:
-        return "[redacted]" if is_secret else without_secret_parts(value)
+        return "[redacted]" if is_secret else _without_secret_parts(value)
     if cls not in (dict, list, tuple) or id(value) in holders or len(holders) > _DEPTH_MAX:
         return value
     holders = (*holders, id(value))
@@ -40,6 +44,8 @@ def _field(name: object, value: Any, is_secret: bool, holders: tuple[int, ...]) 
         return {key: _bare(each) for key, each in value.items() if key in kept and isinstance(each, str)}
     if name in _REQUEST_NAMES and type(value) is str and _ADDRESS.fullmatch(value) and not is_secret:
         return _bare(value)
+    if name == "response" and type(value) is dict:
+        value = without_request_queries(value)
     return without_credentials(value, is_secret or name == "auth" or bool(_SECRET_NAME.search(name)), holders)
 
 
@@ -55,13 +61,31 @@ def _bare(address: str) -> str:
     return re.sub(r"^([^/]*//)[^/]*@", r"\1", re.split(r"[?#]", address)[0])
 
 
-def without_secret_parts(text: str) -> str:
+def without_query_values(value: Any) -> Any:
+    """Changes only a text. Any parameter may be a key or a signature, also in a relative address."""
+    return _without_secret_parts(_PARAMETER.sub(r"\1redacted", value)) if isinstance(value, str) else value
+
+
+def without_request_queries(fields: dict[str, Any]) -> dict[str, Any]:
+    """For an error's attributes. One that has a status and headers stands for a response, as that of urllib does."""
+    address = fields.get("url") if _is_http_response(fields) else None
+    return {
+        name: without_query_values(value) if name == "message" or (type(value) is str and value == address) else value
+        for name, value in fields.items()
+    }
+
+
+def _is_http_response(fields: dict[str, Any]) -> bool:
+    has_status = any(isinstance(fields.get(name), int) for name in ("status", "status_code", "code"))
+    return has_status and not fields.keys().isdisjoint(("headers", "hdrs"))
+
+
+def _without_secret_parts(text: str) -> str:
     """Redacts the password and the secret parameters of each address in a text."""
     return re.sub(r'://[^\s"<>\\]+', lambda address: _redacted(address[0]), text)
 
 
 def _redacted(address: str) -> str:
     text = re.sub(r"^(://[^/?#:]*:)[^/?#]*@", r"\1redacted@", address)
-    return re.sub(
-        r"([?&#][^?&#=]*=)[^&#]*", lambda part: f"{part[1]}redacted" if _SECRET_NAME.search(part[1]) else part[0], text
-    )
+    parameter = r"([?&#][^?&#=]*=)(?!redacted\b)[^&#]*"
+    return re.sub(parameter, lambda part: f"{part[1]}redacted" if _SECRET_NAME.search(part[1]) else part[0], text)

@@ -9,7 +9,7 @@ from typing import Any, Literal, get_args
 from . import _loop
 from ._agent_messages import Ballot, VoteRequest
 from ._connection import Transfer, download, log
-from ._stored_errors import cut
+from ._stored_errors import cut, message_of
 from ._submitter import Submitter, submitter_in
 from .errors import invalid
 
@@ -63,7 +63,7 @@ async def ballot_of(voter: Voter, request: VoteRequest, read: Transfer) -> Ballo
             raise asyncio.CancelledError from None
         effect = "the worker will be asked again" if asks_again else "the worker abstains"
         log.warning("the vote on proposal %s has failed, so %s", request["id"], effect, exc_info=True)
-        ballot = _ballot_for(("abstain", f"error: {str(error) or type(error).__name__}"), request)
+        ballot = _ballot_for(("abstain", f"error: {message_of(error) or type(error).__name__}"), request)
         if asks_again:
             ballot["isError"] = True
     if seat is not None:

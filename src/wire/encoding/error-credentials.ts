@@ -1,6 +1,6 @@
 /**
- * Keeps credentials out of stored errors. The same rule applies when an error is stored, and when a view shows one that an earlier
- * release or another language has stored. `_error_credentials.py` must agree with it.
+ * Keeps credentials out of stored errors. A view applies the rule again, since an earlier release or another language may have stored
+ * the error. It also hides the queries that are stored because a replay may need them. `_error_credentials.py` must agree with this.
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import type { NoValue, StoredValue } from '../../domain/base/stored-value.ts';
@@ -23,12 +23,24 @@ const absoluteAddress = /^[a-z][a-z\d+.-]*:\/\/\S+$/i;
 /** Marks of what is stored as text but was none, and of Zod's messages, which are filed under the name of the field that they are about. */
 const harmlessKinds: readonly unknown[] = ['Date', 'bigint', 'number', 'method'];
 
+/** A parameter and its value, which ends before the punctuation of a sentence, or the line and column of a stack frame. */
+const parameter =
+  /((?:[?&]|\\u0026)[^\s"<>\\?&#=]+=)[^\s"<>\\&#]+?(?=(?::\d+:\d+)?['),.;:\]]{0,3}(?:[\s"<>\\&#]|$))/g;
+const redactedAddress = /^(?:[a-z][a-z\d+.-]*:\/)?\/\S*(?::redacted@|=redacted(?:[&#]|$))/i;
+
+/** Whether the text of a stored error's field stands for a secret, or is an address that has lost one. */
+export function isRedacted(text: string): boolean {
+  return text === REDACTED || redactedAddress.test(text);
+}
+
 function isSecretName(name: string): boolean {
   return secretName.test(name) || idToken.test(name);
 }
 
 /** `stored` is a thrown value as plain data. Returns that same value if it has no credentials. */
-export function withoutCredentials(stored: unknown): unknown {
+export function withoutCredentials(stored: unknown, { hidesEveryQuery = false } = {}): unknown {
+  if (typeof stored === 'string') return withoutQueryValues(stored);
+  const cleanText = hidesEveryQuery ? withoutQueryValues : withoutSecretParts;
   const marks: unknown = isRecord(stored) ? stored['$marks'] : null;
   const harmless = new Set(
     (Array.isArray(marks) ? marks : []).flatMap((mark: unknown) =>
@@ -37,7 +49,7 @@ export function withoutCredentials(stored: unknown): unknown {
   );
   const clean = (value: unknown, path: Path, isSecret: boolean): unknown => {
     if (harmless.size > 0 && harmless.has(JSON.stringify(path))) return value;
-    if (typeof value === 'string') return isSecret ? REDACTED : withoutSecretParts(value);
+    if (typeof value === 'string') return isSecret ? REDACTED : cleanText(value);
     if (isEntries(value) && !isSecret)
       return mapped(value, (entry, i) =>
         mapped(entry, (part, j) =>
@@ -47,6 +59,8 @@ export function withoutCredentials(stored: unknown): unknown {
     return mapped(value, (field, key) => {
       if (typeof key === 'number') return clean(field, [...path, key], isSecret);
       if (key === '$classes' || key === '$keys' || key === '$marks') return field;
+      if (typeof field === 'string' && !isSecret && quotesRequest(value as Fields, path, key))
+        return withoutQueryValues(field);
       if (key === 'auth' && isRecord(field)) return only(field, {});
       if (requestNames.has(key) && isHttpRequest(field)) return only(field, methodAndAddress(field));
       if (requestNames.has(key) && typeof field === 'string' && absoluteAddress.test(field) && !isSecret)
@@ -55,6 +69,16 @@ export function withoutCredentials(stored: unknown): unknown {
     });
   };
   return clean(stored, [], false);
+}
+
+/** Whether this field is an error's own text, or the address of its request or response. */
+function quotesRequest(holder: Fields, path: Path, key: string): boolean {
+  if (key === 'message' || key === 'stack')
+    return path.length === 0 || path.at(-1) === 'cause' || '$classes' in holder;
+  if (key === 'input') return holder['code'] === 'ERR_INVALID_URL';
+  if (key !== 'url' || typeof (holder['status'] ?? holder['statusCode']) !== 'number') return false;
+  // A body may have a `status` and a `url` too, but no headers.
+  return path.at(-1) === 'response' || Object.keys(holder).some((name) => /headers$/i.test(name));
 }
 
 /** A map, or headers, as a list of pairs. */
@@ -88,12 +112,17 @@ function bareAddress(address: string): string {
   return address.replace(/[?#].*/s, '').replace(/^([^/]*\/\/)[^/]*@/, '$1');
 }
 
-/** Redacts the password and the secret parameters of each address in a text. Drivers and `fetch` quote addresses in their messages. */
-export function withoutSecretParts(text: string): string {
+/** Any parameter may be a key or a signature. Clients also quote addresses that are relative, or have spaces. */
+export function withoutQueryValues(text: string): string {
+  return withoutSecretParts(text.replaceAll(parameter, '$1redacted'));
+}
+
+/** Redacts the password and the secret parameters of each address in a text. */
+function withoutSecretParts(text: string): string {
   return text.replaceAll(/:\/\/[^\s"<>\\]+/g, (address) =>
     address
       .replace(/^(:\/\/[^/?#:]*:)[^/?#]*@/, '$1redacted@')
-      .replaceAll(/([?&#][^?&#=]*=)[^&#]*/g, (whole, name: string) =>
+      .replaceAll(/([?&#][^?&#=]*=)(?!redacted\b)[^&#]*/g, (whole, name: string) =>
         isSecretName(name) ? `${name}redacted` : whole,
       ),
   );
@@ -145,12 +174,12 @@ function withErrorsMasked(value: unknown): unknown {
 }
 
 /** For a view. Python repeats attributes in a text of its own form, which no reader of a view needs. */
-export function maskedError(stored: unknown): unknown {
+export function maskedError(stored: unknown, { hidesEveryQuery = true } = {}): unknown {
   const withoutRepeats = (value: unknown): unknown =>
     mapped(value, (field, key) =>
       key === '$python' && isRecord(field) && 'marks' in field
         ? { ...field, marks: '{}' }
         : withoutRepeats(field),
     );
-  return withoutRepeats(withoutCredentials(stored));
+  return withoutRepeats(withoutCredentials(stored, { hidesEveryQuery }));
 }

@@ -45,7 +45,8 @@ export interface RejectionView {
 
 /** Leaves out the fields, starting with `$`, from which the SDK restores the error. Any value can be thrown, and so be stored. */
 export function rejectionView(thrown: unknown): RejectionView {
-  const stored = maskedError(thrown);
+  // The error may have a link that is meant for this caller.
+  const stored = maskedError(thrown, { hidesEveryQuery: false });
   if (!isRecord(stored))
     return { name: 'Error', message: typeof stored === 'string' ? stored : JSON.stringify(stored) };
   const { name, message, $classes: classes, $keys: keys } = stored;

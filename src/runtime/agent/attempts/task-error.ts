@@ -5,7 +5,7 @@
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { ErrorCause, TaskError } from '../../../domain/base/events.ts';
 import { fieldOf } from '../../../values/errors/error-chain.ts';
-import { withoutSecretParts } from '../../../wire/encoding/error-credentials.ts';
+import { withoutQueryValues } from '../../../wire/encoding/error-credentials.ts';
 import { CAUSES_MAX, STACK_MAX } from '../../../wire/messages/work.ts';
 
 const MESSAGE_MAX = 8_192;
@@ -29,7 +29,7 @@ function describeError(thrown: unknown, messageMax: number): ErrorCause {
   const name = nameOf(thrown);
   const code = wordIn(thrown, 'code');
   return {
-    message: firstCharacters(withoutSecretParts(messageOf(thrown, code ?? name)), messageMax),
+    message: firstCharacters(withoutQueryValues(messageOf(thrown, code ?? name)), messageMax),
     ...(name === undefined ? {} : { name }),
     ...(code === undefined ? {} : { code }),
   };
@@ -68,7 +68,7 @@ function stackOf(thrown: unknown): string {
   const stack = fieldOf(thrown, 'stack');
   if (typeof stack !== 'string') return '';
   const places = stack.split('\n').filter((line) => /^\s+at /.test(line));
-  return firstCharacters(places.map((line) => line.trim()).join('\n'), STACK_MAX);
+  return firstCharacters(withoutQueryValues(places.map((line) => line.trim()).join('\n')), STACK_MAX);
 }
 
 function messageOf(thrown: unknown, otherwise: string | undefined): string {
