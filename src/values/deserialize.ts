@@ -147,7 +147,7 @@ const makers: Readonly<
     const remedy = `build the ${name} again from its toJSON() where it is used`;
     return placeholderFor({ name, json: marked.json, text, primitive }, refusal(marked, name, remedy));
   },
-  Error: ({ data, site }) => restored(data, site.errors),
+  Error: ({ data, site }) => restoredFor(site, data),
   actor: ({ json, data, site }) => site.referenceTo?.(json, data as string) ?? json,
   instance: (marked) => {
     const object = marked.contents() as Record<string, string>;
@@ -157,6 +157,13 @@ const makers: Readonly<
     return withoutMembers(object, members, refusal(marked, name, remedy));
   },
 };
+
+/** A copy in which each stored error is an error again. */
+export function restoredFor(site: ReadSite, stored: unknown): unknown {
+  const value = restored(stored, site.errors);
+  site.onErrors?.(value);
+  return value;
+}
 
 function useInside({ producer }: Marked): string {
   return `use it inside the ${producer}, and return plain data`;

@@ -139,6 +139,20 @@ export const permissions: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a message keeps the values of a query',
+    file: 'src/wire/encoding/error-credentials.ts',
+    find: "text.replaceAll(parameter, '$1redacted')",
+    replace: 'text',
+    tests: of('values/error-credentials', 'a message and a stack have no value of a query'),
+  },
+  {
+    breaks: 'a catch hides the use of a redacted field',
+    file: 'src/sdk/steps/journal/redacted-fields.ts',
+    find: 'void work.fail(error, scope.operation);',
+    replace: '',
+    tests: of('values/redacted-fields', 'its use inside a step fails the task past any catch'),
+  },
+  {
     breaks: 'an attempt runs in the async context of its assignment',
     file: 'src/sdk/hooks/surround.ts',
     find: 'joining.runInAsyncScope(inOwnContext, undefined, run)',

@@ -1,6 +1,8 @@
 """An error keeps its class, and the attributes by which a handler decides."""
 
+import asyncio
 import collections
+import contextlib
 import dataclasses
 import enum
 import http.server
@@ -10,6 +12,7 @@ import smtplib
 import subprocess
 import sys
 import threading
+import traceback
 import types
 import urllib.request
 from decimal import Decimal
@@ -23,6 +26,7 @@ from support import result, until_status
 
 from conclave._stored_errors import reported_error, restored_error, stored_error
 from conclave._values import encode
+from conclave.testing import FakeContext
 
 
 class Reason(enum.Flag):
@@ -324,3 +328,70 @@ def test_a_lazily_imported_class_counts_as_imported(tmp_path, monkeypatch, state
         for module in [each for each in sys.modules if each.startswith("lazy_")]:
             del sys.modules[module]
         sys.lazy_modules.difference_update([each for each in sys.lazy_modules if each.startswith(("lazy_", "this"))])
+
+
+class NeedsCustomer(Exception):
+    def __init__(self):
+        self.client_secret = "private"
+        self.body = {"intents": [{"id": "pi_1", "client_secret": "private"}]}
+
+    def __str__(self):
+        return f"confirm {len(self.client_secret)} characters"
+
+
+def needs_customer():
+    raise NeedsCustomer
+
+
+def swallowing(error):
+    with contextlib.suppress(Exception):
+        return "#" + error.client_secret
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        lambda error: f"#{error.client_secret}",
+        lambda error: json.dumps({"secret": error.body["intents"][0].get("client_secret")}),
+        swallowing,
+    ],
+)
+def test_a_step_that_uses_a_redacted_text_fails_its_task_past_any_except(app, serve, fleet, use):
+    effects = []
+
+    @app.workflow(errors=[NeedsCustomer])
+    async def renew(ctx):
+        try:
+            await ctx.step("charge", needs_customer)
+        except NeedsCustomer as error:
+            try:
+                await ctx.step("mail", lambda it: (link := use(it)) and effects.append(link), error)
+            except Exception:
+                await ctx.step("close", effects.append, "close")
+
+    serve()
+    message = until_status(fleet.submit(renew), "failed")["error"]["message"]
+    assert ("client_secret" in message, "inside the step" in message, effects) == (True, True, [])
+    with pytest.raises(BaseException, match="client_secret"):
+        asyncio.run(FakeContext(renew).run(None))
+    assert effects == []
+
+
+def test_logging_an_error_is_safe_and_a_use_outside_steps_warns(app, warned):
+    def log(error):
+        return [str(error), json.dumps(error.body), f"{vars(error)}", *traceback.format_exception(error)][:2]
+
+    @app.workflow(errors=[NeedsCustomer])
+    async def renew(ctx):
+        try:
+            await ctx.step("charge", needs_customer)
+        except NeedsCustomer as error:
+            logged = await ctx.step("log", log, error)
+            assert (vars(again(error)), warned()) == (
+                {"client_secret": "[redacted]", "body": json.loads(logged[1])},
+                [],
+            )
+            return [logged[0], f"#{error.client_secret}", error.client_secret]
+
+    assert asyncio.run(FakeContext(renew).run(None)) == ["confirm 7 characters", "#[redacted]", "[redacted]"]
+    assert warned()[0].startswith("NeedsCustomer.client_secret")

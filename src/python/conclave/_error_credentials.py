@@ -3,6 +3,8 @@
 import re
 from typing import Any
 
+from ._placeholders import shown
+
 _SECRET_NAME = re.compile(
     r"(?i:authorization|cookie|password|secret(?!ar)|credential|api.?key|(?:access|refresh).?token)"
     r"|(?:(?<![a-zA-Z])(?:id|ID)|Id).?(?:[tT]oken|TOKEN)"
@@ -15,15 +17,40 @@ _ADDRESS = re.compile(r"[a-z][a-z\d+.-]*://\S+", re.IGNORECASE)
 _PARAMETER = re.compile(
     r'((?:[?&]|\\u0026)[^\s"<>\\?&#=]+=)[^\s"<>\\&#]+?' r"""(?=(?::\d+:\d+)?['),.;:\]]{0,3}(?:[\s"<>\\&#]|$))"""
 )
+_REDACTED = "[redacted]"
+_REDACTED_ADDRESS = re.compile(r"(?:[a-z][a-z\d+.-]*:/)?/\S*(?::redacted@|=redacted(?:[&#]|$))", re.IGNORECASE)
 #: Deeper than any value that can be stored.
 _DEPTH_MAX = 40
 
 
+class ErrorFields(dict[Any, Any]):
+    """A dictionary in a rebuilt error. A lookup of a redacted text gives its placeholder, and JSON gets the text."""
+
+    def __init__(self, fields: Any = (), guarded: dict[Any, Any] | None = None) -> None:
+        super().__init__(fields)
+        self._guarded = {key: (fields[key], each) for key, each in (guarded or {}).items()}
+
+    def __getitem__(self, key: Any) -> Any:
+        value = super().__getitem__(key)
+        original, guarded = self._guarded.get(key, (value, value))
+        # The handler may have replaced the entry.
+        return guarded if value is original else value
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        return self[key] if key in self else default
+
+
+def is_redacted(text: str) -> bool:
+    """Whether a stored text stands for a secret, or is an address that has lost one."""
+    return text == _REDACTED or _REDACTED_ADDRESS.match(text) is not None
+
+
 def without_credentials(value: Any, is_secret: bool = False, holders: tuple[int, ...] = ()) -> Any:
     """Copies texts, and plain dictionaries, lists and tuples. Any other value stays as it is."""
-    cls = type(value)
+    value = shown(value)
+    cls = dict if type(value) is ErrorFields else type(value)
     if cls is str:
-        return "[redacted]" if is_secret else _without_secret_parts(value)
+        return _REDACTED if is_secret else _without_secret_parts(value)
     if cls not in (dict, list, tuple) or id(value) in holders or len(holders) > _DEPTH_MAX:
         return value
     holders = (*holders, id(value))

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._operations import End, Operation
+from ._redacted import guarded
 from ._wire import Entry, Record
 
 
@@ -28,7 +29,7 @@ class Ordered:
         try:
             return cls(operation, record, operation.outcome(record))
         except Exception as error:
-            return cls(operation, record, error=error.with_traceback(None))
+            return cls(operation, record, error=guarded(error).with_traceback(None))
 
 
 class OpenWork:

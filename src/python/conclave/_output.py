@@ -40,6 +40,8 @@ class Try:
     has_run_on: bool = False
     #: Its error, once its time is up.
     timeout: TimeoutError | None = None
+    #: A mistake of the function that fails the task, whatever the function has made of it.
+    mistake: str | None = None
 
 
 current_try: contextvars.ContextVar[Try | None] = contextvars.ContextVar("conclave.try", default=None)

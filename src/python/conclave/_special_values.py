@@ -10,6 +10,7 @@ from typing import Any
 from pydantic import BaseModel, Secret, SecretBytes, SecretStr
 
 from ._annotations import is_numpy_scalar
+from ._placeholders import resolved
 from ._shapes import SEQUENCES, SETS, field_value, fields_in
 from .errors import DoNotRetry
 
@@ -21,6 +22,7 @@ _MASK = "**********"
 
 def writable(value: Any, allows_binary: bool) -> Any:
     """A copy with substitutes that pydantic can write. Raises `ValueError`."""
+    value = resolved(value)
     if is_numpy_scalar(type(value)):
         # The `item` of a time in nanoseconds is a bare number.
         return value.astype(f"{value.dtype.kind}8[us]").item() if value.dtype.kind in "Mm" else value.item()

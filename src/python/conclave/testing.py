@@ -19,6 +19,7 @@ from ._fake_order import TIMED_OUT, Order
 from ._marked import json_of
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep
 from ._output import Try, current_try
+from ._redacted import guarded
 from ._step import Step
 from ._stored_errors import reported_error, restored_error, stored_error
 from ._submitter import Submitter
@@ -259,7 +260,11 @@ class FakeContext[P, R]:
                 invalid = step.tries.invalid_after(invalid, classify(error))
                 is_last = step.tries.retries_left(number, math.inf, invalid) == 0
                 if is_last or is_answer(error, step.errors) or (step.tries.retries == math.inf and number == 100):
-                    raise restored_error(stored_error(error), step.errors).with_traceback(error.__traceback__) from None
+                    rebuilt = guarded(restored_error(stored_error(error), step.errors))
+                    raise rebuilt.with_traceback(error.__traceback__) from None
+            finally:
+                if current.mistake is not None:
+                    self.refuse(current.mistake)
             current.is_withdrawn = True
 
     def _result_of(self, step: Step, returned: object) -> Any:

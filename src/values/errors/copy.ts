@@ -5,6 +5,7 @@ import { withoutCredentials } from '../../wire/encoding/error-credentials.ts';
 import { isPlainObject } from '../../wire/encoding/plain.ts';
 import { keyOf } from './error-class.ts';
 import { prototypesFrom } from './prototypes.ts';
+import { isGuarded, withoutPlaceholder } from './redacted.ts';
 import {
   CLASSES,
   isStoredMethod,
@@ -64,7 +65,8 @@ class Copy {
     this.#isResult = isResult;
   }
 
-  of(value: unknown, path: FieldPath): unknown {
+  of(given: unknown, path: FieldPath): unknown {
+    const value = withoutPlaceholder(given);
     if ((this.#capacity.left -= VALUE_LENGTH) < 0) return undefined;
     if (typeof value === 'string') return this.#text(value, TEXT_LENGTH_MAX);
     if (typeof value === 'boolean' || value === null || Number.isFinite(value)) return value;
@@ -142,7 +144,7 @@ class Copy {
   #error(error: object, path: FieldPath): unknown {
     // Short fields first, so that a large response does not use up the space.
     const isShort = (key: string): boolean => typeof fieldOf(error, key) !== 'object';
-    const own = Object.keys(error).filter((key) => key !== 'stack');
+    const own = [...Object.keys(error).filter((key) => key !== 'stack'), ...placeholderKeysOf(error)];
     const keys = [...new Set(['name', 'message', 'code', ...own.filter(isShort), 'cause', 'errors', ...own])];
     const stack = fieldOf(error, 'stack');
     for (const symbol of Object.getOwnPropertySymbols(error)) {
@@ -249,6 +251,13 @@ class Copy {
 function kindInError(value: unknown, tag: string): NamedKind | undefined {
   const kind = kindOfValue(value, { name: tag, tag }, []);
   return kind?.inError === undefined ? undefined : kind;
+}
+
+/** The redacted fields of a restored error are hidden. */
+function placeholderKeysOf(error: object): string[] {
+  return Object.entries(Object.getOwnPropertyDescriptors(error)).flatMap(([key, { value, enumerable }]) =>
+    enumerable !== true && isGuarded(value as object) ? [key] : [],
+  );
 }
 
 function classFieldsOf(error: object): object {

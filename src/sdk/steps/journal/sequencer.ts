@@ -35,6 +35,7 @@ export interface JournalParts extends AttemptParts {
   readonly heldSends: HeldSends | null;
   /** Null until the handler declares an undo or a commit, unless its records have one. */
   readonly undos: UndoRule | null;
+  guardRedacted(value: unknown, source: Operation, isThrown?: boolean): void;
 }
 
 /** An outcome as it is delivered, recorded or new. */
@@ -569,6 +570,9 @@ export class ScopeSequencer {
       this.#parts.failures.own(outcome.error);
       if (this.#scope === null && delivery.record?.mark !== 'cancelled')
         this.#parts.stragglers.failing(operation);
+      // The first run gets the very error that a step has thrown.
+      if (delivery.isReplayed || operation.kind !== 'step')
+        this.#parts.guardRedacted(outcome.error, operation, true);
     }
     operation.settle(outcome);
     this.#listener.delivered(delivery);
