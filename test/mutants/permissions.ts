@@ -153,6 +153,13 @@ export const permissions: readonly Mutant[] = [
     tests: of('values/redacted-fields', 'its use inside a step fails the task past any catch'),
   },
   {
+    breaks: 'a parked handler does not count with its input',
+    file: 'src/runtime/agent/workflows/saved-values.ts',
+    find: 'parked.inputBytes + ',
+    replace: '',
+    tests: of('workflows/parking', 'a parked handler counts with its large payload against the cache'),
+  },
+  {
     breaks: 'an attempt runs in the async context of its assignment',
     file: 'src/sdk/hooks/surround.ts',
     find: 'joining.runInAsyncScope(inOwnContext, undefined, run)',

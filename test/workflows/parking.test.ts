@@ -67,6 +67,37 @@ test.each([
   expect(await runsOf(nothing, given)).toBe(WAKES + 1);
 });
 
+test.each([
+  ['nothing', 1],
+  ['payload', 2],
+  ['message', 2],
+  ['message that comes while it runs', 2],
+])('a parked handler counts with its large %s against the cache', async (large, expected) => {
+  const simulation = simulateFleet({ seed: 1 });
+  const text = 'x'.repeat(200_000);
+  const review = defineWorkflow('review');
+  const runs: number[] = [];
+  let wakes = 0;
+  const handler = review.handle(async (_, { step, receive }) => {
+    runs.push(wakes);
+    await step('load', () => PADDING);
+    for (const name of ['first', 'second']) await receive(name, { type: 'note' });
+    await Promise.all([step('slow', () => simulation.sleep(5_000)), receive('third', { type: 'note' })]);
+  });
+  await simulation.joinFleet({ id: 'ada', tasks: [handler], settings: { cacheBytesMax: 100_000 } });
+  const task = await (await simulation.connectFleet()).submit(review, large === 'payload' ? text : null);
+  for (wakes = 1; wakes <= 3; wakes += 1) {
+    if (large === (wakes === 1 ? 'message' : wakes === 3 && 'message that comes while it runs'))
+      await task.send({ type: 'unread', text });
+    await simulation.pass(wakes === 3 ? 20_000 : 2_000);
+    await task.send({ type: 'note' });
+    await simulation.pass(1_000);
+  }
+  await task.result();
+  // A simulation replays at the first two wakes in any case.
+  expect(runs.filter((each) => each >= 2)).toHaveLength(expected);
+});
+
 describe('a parked handler', () => {
   /** It has taken two notes, and is parked. */
   async function parked(more: (task, context, round: number) => unknown = nothing) {

@@ -134,6 +134,8 @@ interface Entry extends Omit<CachedValues, 'count'> {
 
 /** An attempt that has suspended, and whose handler is alive. Only the first call of either function has an effect. */
 export interface Parked {
+  /** Memory of its payload and messages. */
+  readonly inputBytes: number;
   /** Lets the handler go on in this attempt, and returns true, or else drops it. */
   resumeIn(next: object): boolean;
   drop(): void;
@@ -250,7 +252,7 @@ function isWorthKeeping({ records, resident }: Entry): boolean {
 function memoryBytesOf({ records, resident, parked }: Entry): number {
   return (
     records.memoryBytes +
-    (parked === undefined ? 0 : records.bytes + OPERATION_BYTES * records.byName.size) +
+    (parked === undefined ? 0 : parked.inputBytes + records.bytes + OPERATION_BYTES * records.byName.size) +
     (resident === undefined ? 0 : RESIDENT_BYTES + valueBytes(resident.assignment.payload))
   );
 }
