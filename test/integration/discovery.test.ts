@@ -110,7 +110,7 @@ test('the leader counts requests and errors by verb', async () => {
   const [stats]: ServiceStats[] = await all(askingOne().stats('conclave-api-default', 'ada'));
   const task = stats?.endpoints?.find(({ name }) => name === 'task');
   expect(task).toMatchObject({ num_requests: 1, num_errors: 1 });
-  expect(task?.last_error).toContain('no task nope');
+  expect(task?.last_error).toBe('NOT_FOUND');
 });
 
 test('`conclave fleets` lists every fleet of the account, including one without agents', async () => {
