@@ -45,17 +45,26 @@ interface JsonSchemaOffer {
   };
 }
 
-/** The JSON Schema of the values that a schema takes. Undefined if its library offers none, or cannot convert this one. */
+/** By vendor, the options with which a part that JSON Schema cannot describe, such as a date, allows any value. */
+const lenientOptions: Readonly<Record<string, object>> = {
+  zod: { unrepresentable: 'any' },
+  valibot: { errorMode: 'ignore' },
+  arktype: { fallback: ({ base }: { readonly base: unknown }): unknown => base },
+};
+
+/** The JSON Schema of the values that a schema takes. Undefined if its library offers none, or cannot convert any of it. */
 export function jsonSchemaOf(
   schema: StandardSchema | null | undefined,
-  libraryOptions?: object,
+  options?: object,
 ): Readonly<Record<string, unknown>> | undefined {
   try {
     const offer = schema?.['~standard'] as JsonSchemaOffer | undefined;
+    const libraryOptions = { ...lenientOptions[schema?.['~standard'].vendor ?? ''], ...options };
     const converted = offer?.jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
-    return isRecord(converted) ? (asSent(converted, 'schema') as Record<string, unknown>) : undefined;
+    const saysAnything = isRecord(converted) && Object.keys(converted).some((key) => key !== '$schema');
+    return saysAnything ? (asSent(converted, 'schema') as Record<string, unknown>) : undefined;
   } catch {
-    // Such as a schema of dates. No value is validated by the conversion, so none is refused for lack of it.
+    // No value is validated by the conversion, so none is refused for lack of it.
     return undefined;
   }
 }

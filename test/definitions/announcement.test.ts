@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { createMachine, fromPromise } from 'xstate';
 import { z } from 'zod';
+import * as mini from 'zod/mini';
 import { declareActor, defineSource, defineTask, defineWorkflow } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { announcementOf, registryOf } from '../../src/sdk/definition/registry.ts';
@@ -49,6 +50,18 @@ test('a schema describes its input, and one that cannot be converted is left out
     answers: { total: of('number') },
   });
   expect(announced([defineTask('a', { payload: foreign }).handle(nothing)])[0]).not.toHaveProperty('schemas');
+});
+
+test('a field that cannot be converted allows any value, and the others are announced', () => {
+  const fields = { type: 'object', properties: { id: { type: 'string' }, due: {} }, required: ['id', 'due'] };
+  const schemas = [
+    z.object({ id: z.string(), due: z.date() }),
+    mini.toJSONSchema(mini.object({ id: mini.string(), due: mini.date() }), { unrepresentable: 'any' }),
+  ];
+  for (const payload of schemas)
+    expect(announced([defineTask('a', { payload }).handle(nothing)])[0].schemas.payload).toMatchObject(
+      fields,
+    );
 });
 
 test('an actor has its methods, their schemas and its events, also behind a wrapper', () => {

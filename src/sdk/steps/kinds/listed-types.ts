@@ -17,8 +17,6 @@ interface ZodSchema {
 }
 
 const zodOptions = {
-  // A date in another field does not change which types there are.
-  unrepresentable: 'any',
   // Zod describes `catch` and `preprocess` by their inner schema, although they may accept any value.
   override({ zodSchema, jsonSchema }: ZodPart): void {
     const { def } = zodSchema._zod;
