@@ -143,14 +143,17 @@ export const permissions: readonly Mutant[] = [
     file: 'src/wire/encoding/error-credentials.ts',
     find: "text.replaceAll(parameter, '$1redacted')",
     replace: 'text',
-    tests: of('values/error-credentials', 'a message and a stack have no value of a query'),
+    tests: of(
+      'values/error-credentials',
+      'a message and a stack have no value of a query: with url: /b?key=* (Caused by a reset)',
+    ),
   },
   {
     breaks: 'a catch hides the use of a redacted field',
     file: 'src/sdk/steps/journal/redacted-fields.ts',
     find: 'void work.fail(error, scope.operation);',
     replace: '',
-    tests: of('values/redacted-fields', 'its use inside a step fails the task past any catch'),
+    tests: of('values/redacted-fields', 'also if the step itself catches the refusal'),
   },
   {
     breaks: 'a parked handler does not count with its input',
@@ -158,6 +161,13 @@ export const permissions: readonly Mutant[] = [
     find: 'parked.inputBytes + ',
     replace: '',
     tests: of('workflows/parking', 'a parked handler counts with its large payload against the cache'),
+  },
+  {
+    breaks: "a list's items are checked before its length",
+    file: 'src/wire/validation/validator.ts',
+    find: 'thinned(value, [schema])',
+    replace: 'value',
+    tests: of('unit/wire/validator', 'is refused for its length, before any item is judged'),
   },
   {
     breaks: 'an attempt runs in the async context of its assignment',

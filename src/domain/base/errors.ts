@@ -109,6 +109,10 @@ export function problem(code: ErrorCode, message: string, fields?: readonly Fiel
   return fields === undefined || fields.length === 0 ? { code, message } : { code, message, fields };
 }
 
+export function submitTooLong(count: number, countMax: number): Problem {
+  return problem('TOO_LARGE', `a submit has at most ${countMax} tasks, this one has ${count}`);
+}
+
 /** An `INVALID` problem that lists the given fields. */
 export function invalid(fields: readonly FieldProblem[]): Problem {
   return problem('INVALID', fields.map((each) => `${each.field} ${each.message}`).join('; '), fields);

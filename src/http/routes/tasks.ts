@@ -5,6 +5,8 @@ import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
 import type { RetryRequest } from '../../domain/tasks/retry-refusals.ts';
 import { RetryPlanSchema, CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
+import { errorOf, submitTooLong } from '../../domain/base/errors.ts';
+import { defaultSettings } from '../../domain/settings/settings.ts';
 import { given } from '../../domain/base/fields.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
 import type { TaskView } from '../../wire/views/views.ts';
@@ -91,6 +93,7 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
     async (request, reply) => {
       const body = request.body as object;
       const inputs = 'tasks' in body ? (body.tasks as readonly object[]) : [body];
+      checkCount(backend, inputs);
       const asked = inputs.map((task) => shapes.taskInput.inward(task) as TaskInput);
       const isToEach = 'to_each' in body && body.to_each === true;
       checkSubmitGrant(request, asked, isToEach);
@@ -114,6 +117,14 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
       );
     },
   );
+}
+
+/** A very long list would otherwise be refused for its size or its encoding. The leader applies a limit below the default. */
+function checkCount({ queries }: Backend, { length }: readonly object[]): void {
+  if (length <= defaultSettings.submitTasksMax) return;
+  const stored = queries.settings().settings.find(({ name }) => name === 'submitTasksMax');
+  const countMax = stored?.value ?? defaultSettings.submitTasksMax;
+  if (length > countMax) throw errorOf(submitTooLong(length, countMax));
 }
 
 function withOwnKey(request: FastifyRequest, task: TaskInput): TaskInput {

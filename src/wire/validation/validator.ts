@@ -10,6 +10,7 @@ import {
 import { isRecord } from '../../domain/base/fields.ts';
 import type { Headers } from '../../ports.ts';
 import { decode, decodeAnswer, DEPTH_MAX } from '../encoding/codec.ts';
+import { thinned } from './long-lists.ts';
 import { unknownText } from './unknown-name.ts';
 import { ID_PATTERN, nameProblem, TYPE_PATTERN } from '../../lib/parse/name.ts';
 import { GROUP_PATTERN, GROUP_RULE, SCOPE_PATTERN, SCOPE_PROBLEM } from '../../domain/limits/scope-names.ts';
@@ -68,10 +69,8 @@ function schemaValidator<S extends TSchema>(schema: S, read: Reading): MessageVa
   return validatorWith((value) => {
     const validator = (made ??= Compile(schema));
     if (validator.Check(value)) return { kind: 'ok', value: value as Static<S> };
-    return {
-      kind: 'bad',
-      problem: invalid(fieldsOf(byKind(validator.Errors(value)[1], schema, value), schema)),
-    };
+    const [, errors] = validator.Errors(thinned(value, [schema]));
+    return { kind: 'bad', problem: invalid(fieldsOf(byKind(errors, schema, value), schema)) };
   }, read);
 }
 

@@ -37,6 +37,14 @@ describe('limits', () => {
     ).toHaveLength(1_200);
   });
 
+  test('a very long submitMany names that limit', async () => {
+    const { fleet } = await fleetWith({});
+    await expect(fleet.submitMany(Array.from({ length: 200_000 }, () => echo))).rejects.toMatchObject({
+      code: 'TOO_LARGE',
+      message: expect.stringContaining('at most 1000 tasks'),
+    });
+  });
+
   test('votersMax applies', async () => {
     const { fleet, joinFleet } = await fleetWith({ votersMax: 2 });
     await joinFleet({ id: 'bob', electable: false, vote: () => 'approve' });

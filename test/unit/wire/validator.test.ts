@@ -259,3 +259,39 @@ it('a digest distinguishes bodies, and is the same for text and its bytes', () =
   expect(digestOf('a')).not.toBe(digestOf('b'));
   expect(digestOf('a')).toMatch(/^[A-Za-z0-9_-]{22}$/);
 });
+
+describe('a long list', () => {
+  const many = (length, item) => Array.from({ length }, () => item);
+  const submit = validatorFor(Type.Union([TaskSchema, SubmitManySchema]));
+
+  it('is refused for its length, before any item is judged', () => {
+    const tasks = [{ type: 'scan' }, { type: 'scan', tags: many(100_000, '!') }];
+    expect(problemsOf(validatorFor(SubmitManySchema), { tasks })).toEqual({
+      'tasks.1.tags': expect.stringMatching(/more than \d+ items/),
+    });
+    expect(problemsOf(submit, { tasks })).toHaveProperty(['tasks.1.tags']);
+  });
+
+  it('without a limit has its first invalid items named, and no others read', () => {
+    const tasks = many(5_000, { type: 'scan' }).fill({ type: 5 }, 3_000);
+    Object.defineProperty(tasks, 4_000, { get: () => expect.unreachable() });
+    const problems = problemsOf(validatorFor(SubmitManySchema), { tasks });
+    expect(Object.keys(problems)).toEqual(many(20, 0).map((_, i) => `tasks.${3_000 + i}.type`));
+  });
+
+  it('that is valid hides no other problem', () => {
+    const problems = problemsOf(validatorFor(SubmitManySchema), {
+      tasks: many(5_000, { type: 'a' }),
+      toEach: 1,
+    });
+    expect(Object.keys(problems)).toEqual(['toEach']);
+  });
+
+  it('of unknown fields has its first ones named, and no others read', () => {
+    const task = { ...Object.fromEntries(many(5_000, 0).map((_, i) => [`x${i}`, 0])), type: 'scan' };
+    Object.defineProperty(task, 'x4000', { get: () => expect.unreachable() });
+    expect(Object.keys(problemsOf(validatorFor(TaskSchema), task))).toEqual(
+      many(20, 0).map((_, i) => `x${i}`),
+    );
+  });
+});
