@@ -40,6 +40,10 @@ export function durableTypesOf(library?: string) {
   const lenient = { replay: 'lenient', values: 'json' } as const;
   const { defineMachine } = moduleOf('conclave/machines', library);
   const { assign, createMachine, setup } = moduleOf('xstate', library);
+  // `UNDO=1` gives each step an undo, and makes the last one commit. The previous release has neither.
+  const hasUndos = process.env['UNDO'] === '1' && library === undefined;
+  const optionsOf = (i: number) =>
+    hasUndos ? (i === STEPS - 1 ? { commits: true } : { undo: () => null }) : undefined;
   const steps = defineWorkflow('steps', lenient);
   const waitingSteps = defineWorkflow('waiting-steps', lenient);
   const sleeper = defineWorkflow('sleeper', lenient);
@@ -103,12 +107,13 @@ export function durableTypesOf(library?: string) {
     }),
     steps.handle(async (_, { step }) => {
       let count = 0;
-      for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => 1);
+      for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => 1, optionsOf(i));
       return count;
     }),
     waitingSteps.handle(async (_, { step }) => {
       let count = 0;
-      for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => delay(STEP_WAIT_MS, 1));
+      for (let i = 0; i < STEPS; i += 1)
+        count += await step(`step${i}`, () => delay(STEP_WAIT_MS, 1), optionsOf(i));
       return count;
     }),
     sleeper.handle((_, { sleep }) => sleep('day', DAY_MS)),

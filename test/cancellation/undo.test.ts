@@ -1,6 +1,9 @@
 /** Steps that declare `undo` or `commits`: when the undos run, what they get, and what the handler may do meanwhile. */
 import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { fakeContext, fakeTask } from '../../src/simulation/index.ts';
+import { attention } from './attention.ts';
 import { DAY, errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
 
 class Declined extends Error {}
@@ -94,6 +97,42 @@ describe('the undos run', () => {
     expect(await s.after(task)).toBe('failed slow -slow');
   });
 
+  test('after a try that has timed out', async () => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) =>
+      s.book(step, 'a', 5 * SECOND, { timeoutMs: SECOND, retries: 0 }),
+    );
+    expect(await s.after(task)).toBe('failed a -a');
+  });
+
+  test('after the answer to a request that has one', async () => {
+    const s = await sagas();
+    const desk = defineWorkflow('desk');
+    const clerk = desk.handle(async (_, { accept, sleep }) => {
+      const { reply } = await accept('request');
+      await sleep('work', HOUR);
+      await reply('seat 4');
+    });
+    const to = { type: desk, name: 'front', orStart: null };
+    const task = await s.begin(
+      async (_, { request, commit }) => {
+        await request('book', to, null, { undo: ({ result }) => s.note(`-${result}`) });
+        await commit();
+      },
+      { others: [clerk] },
+    );
+    expect(await s.cancel(task, 2 * HOUR)).toBe('cancelled -seat 4');
+  });
+
+  test('for a step whose crashes have failed the run', async () => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) => step('a', () => s.slow(DAY), { undo: s.act('-a') }), {
+      submit: { maxRetries: 0, runTimeoutMs: 10 * SECOND },
+    });
+    expect(await s.after(task)).toBe('failed');
+    expect(await s.cancel(task)).toBe('cancelled -a');
+  });
+
   test('past one that fails, and a retry continues only that', async () => {
     const s = await sagas();
     let isUp = false;
@@ -153,6 +192,13 @@ describe('an undo', () => {
       }),
     );
     expect(await s.after(task)).toBe(runs ? 'failed undefined' : 'failed');
+  });
+
+  test('is kept for a result that the schema refuses, which is a bug and no refusal', async () => {
+    const s = await sagas();
+    const task = await s.begin((_, { step }) => s.book(step, 'a', 100, { schema: z.string() }));
+    expect(await s.after(task)).toBe('failed a');
+    expect(await s.cancel(task)).toBe('cancelled -a');
   });
 
   test('gets the result and the key of its step, also after a repair has renewed later keys', async () => {
@@ -377,6 +423,24 @@ describe('a run with undos', () => {
     expect(await s.after(task, HOUR)).toBe('failed a -a a -a');
   });
 
+  test('that has failed needs attention, and keeps its place and its name until force skips the undos', async () => {
+    const s = await sagas({ settings: { endedRunsMs: HOUR } });
+    const task = await s.begin(
+      async (_, { step, sleep }) => {
+        await s.book(step, 'a');
+        await sleep('wait', SECOND);
+        throw new TypeError('bug');
+      },
+      { submit: { name: 'order-1' }, forMs: 40 * DAY },
+    );
+    expect(attention(s)).toContain('pending_undos');
+    await expect(s.fleet.submit({ type: 'order', name: 'order-1', replaces: true })).rejects.toThrow(
+      'its undos',
+    );
+    expect(await s.cancel(task, MINUTE, { force: true })).toBe('cancelled');
+    expect(attention(s)).toEqual([]);
+  });
+
   test('waits in format 10, before its first side effect', async () => {
     const s = await sagas({ settings: { formatMax: 10 } });
     const task = await s.begin(async (_, { step, commit }) => {
@@ -388,6 +452,33 @@ describe('a run with undos', () => {
     s.sim.hostOf('leader').crash();
     await s.sim.joinFleet({ id: 'leader', log: s.log, tasks: [] });
     expect(await s.after(task, 2 * MINUTE)).toBe('completed mail a');
+  });
+});
+
+describe('fakeContext', () => {
+  const outcomeOf = async (end) => {
+    const undone: unknown[] = [];
+    const { handler } = defineWorkflow('order').handle(async (_, context) => {
+      for (const name of 'ab')
+        await context.step(name, () => name, { undo: ({ result }) => undone.push(result) });
+      await end(context);
+    });
+    const ended = await handler(fakeTask({ type: 'order' }), fakeContext()).then(
+      () => 'returned',
+      ({ code = 'threw' }) => code,
+    );
+    return [ended, ...undone].join(' ');
+  };
+
+  test.for([
+    ['commit', ({ commit }) => commit(), 'returned'],
+    ['undoAll', ({ undoAll }) => undoAll(), 'returned b a'],
+    ['a refused commit', ({ step }) => step('c', soldOut, { commits: true }), 'threw b a'],
+    ['an outage', ({ step }) => step('c', rejects(errors.unavailable()), { undo: false }), 'threw'],
+    ['an undeclared step', ({ step }) => step('c', () => null), 'INVALID'],
+    ['a return', () => null, 'INVALID'],
+  ] as const)('follows the rules of undos at %s', async ([, end, expected]) => {
+    expect(await outcomeOf(end)).toBe(expected);
   });
 });
 

@@ -60,7 +60,7 @@ export function bytesIn({ bytes }: FleetState, queue: EndedQueue): number {
   return queue === 'ended' ? bytes.ended - bytes.failed - bytes.runs - bytes.failedRuns : bytes[queue];
 }
 
-/** Retention spares this many unfinished runs that need attention. Changing it needs a new ledger format. */
+/** Retention spares this many unfinished runs that need attention, and as many failed runs with pending undos. Changing it needs a new ledger format. */
 const SPARED_RUNS_MAX = 1_000;
 
 export function addEnded(state: FleetState, task: Task): void {
@@ -68,6 +68,12 @@ export function addEnded(state: FleetState, task: Task): void {
   state[queue].add(task.spec.id);
   if (task.unfinished?.needsAttention === true && state.sparedRuns.size < SPARED_RUNS_MAX)
     state.sparedRuns.add(task.spec.id);
+  if (
+    queue === 'failedRuns' &&
+    (task.durable?.pendingUndos ?? 0) > 0 &&
+    state.sparedFailures.size < SPARED_RUNS_MAX
+  )
+    state.sparedFailures.add(task.spec.id);
   countBytes(state, queue, bytesWithGate(state, task));
 }
 
@@ -76,6 +82,7 @@ export function removeEnded(state: FleetState, task: Task): void {
   const queue = queueOf(state, task);
   state[queue].delete(task.spec.id);
   if (task.unfinished !== undefined) state.sparedRuns.delete(task.spec.id);
+  if (queue === 'failedRuns') state.sparedFailures.delete(task.spec.id);
   countBytes(state, queue, -bytesWithGate(state, task));
 }
 

@@ -60,7 +60,7 @@ export function owesCleanup(state: FleetState, task: Task): boolean {
   const last = currentAttempt(task);
   if (task.status !== 'failed' || last === undefined || task.durable?.cleanup !== undefined) return false;
   if (task.durable?.isUndone === true) return false;
-  if (hasPendingUndos(task)) return cleanupTermsOf(state, task) !== null;
+  if (hasPendingUndos(task)) return !lacksItsName(state, task) && cleanupTermsOf(state, task) !== null;
   if (task.hookedFailures !== undefined || task.error?.code === 'EXPIRED' || hasGoneOn(task)) return false;
   if (last.blame?.isPayload === true || wasNotApproved(task) || lacksItsName(state, task)) return false;
   return cleanupTermsOf(state, task)?.isAnnounced === true;

@@ -1,4 +1,5 @@
 /** Submits a task that may have a name: it finds the holder, replaces it, or waits for its end. */
+import { hasPendingUndos } from '../workflows/undos.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { isFailedActor } from '../base/ended-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -59,8 +60,8 @@ export function refusalOfName(state: FleetState, request: TaskRequest<DecidedVal
       `task ${holder.spec.id} is being cancelled, and a task with approval cannot wait for its name; await its outcome, and submit again`,
     );
   if (holder?.status !== 'failed') return null;
-  // A replaced task cannot be retried, so an actor's state would be lost.
-  const isReplaced = request.options?.replaces === true && !isFailedActor(holder);
+  // A replaced task cannot be retried, so an actor's state or a run's undos would be lost.
+  const isReplaced = request.options?.replaces === true && !isFailedActor(holder) && !hasPendingUndos(holder);
   return isReplaced ? null : refused('CONFLICT', failedHolderText(holder, holder.spec.options?.name));
 }
 

@@ -282,6 +282,7 @@ export function listRequest(
 ): void {
   if (caller === undefined) return;
   const { id, type } = callee.spec;
+  const hasUndo = ({ saved }: WorkflowState): boolean => saved.get(caller.key)?.journal?.undo === 'pending';
   changeWorkflow(state, present(state.tasks.get(caller.id), 'task ', caller.id), (durable) =>
     addChild(durable, {
       key: caller.key,
@@ -289,7 +290,7 @@ export function listRequest(
       id,
       type,
       ticket,
-      ...given({ cancellable }),
+      ...given({ cancellable: cancellable ?? (hasUndo(durable) ? ('awaited' as const) : undefined) }),
     }),
   );
 }

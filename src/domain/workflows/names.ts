@@ -1,4 +1,5 @@
 /** Looks up tasks by their name. At most one task of a type holds a name: an open one, or a failed one that may still be retried, unless its payload was invalid. */
+import { hasPendingUndos } from './undos.ts';
 import type { TaskSpec } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { isStopping } from './workflow-state.ts';
@@ -83,6 +84,8 @@ export function failedHolderText(task: Task, name: string | undefined): string {
     const actor = name === undefined ? `actor ${spec.id}` : actorLabel(spec.type, name, spec.id);
     return `${actor} has failed and keeps its state: fix the cause in its error and retry it, or drop only the failed call with \`conclave retry ${spec.id} --skip\``;
   }
+  if (hasPendingUndos(task))
+    return `task ${spec.id} has failed and keeps its name and its undos: retry it, or cancel it to run them`;
   const retry = wasNotApproved(task) || task.reduced !== undefined ? '' : 'retry it, or ';
   return `task ${spec.id} has failed and keeps its name: ${retry}submit a task with that name and replaces`;
 }

@@ -533,7 +533,7 @@ export const CancellationSchema = Type.Object({
   hasBegun: Type.Optional(Type.Literal(true)),
   /** The task had failed at this step or wait, which throws `Cancelled` instead of running again. */
   failedStep: Type.Optional(Label),
-  /** Keys of the open requests to actors. Their answers still come, and the agent waits for them as for running steps. */
+  /** Keys of the open requests that have an undo, or go to actors. Their answers still come, and the agent waits for them as for running steps. */
   awaitedRequests: Type.Optional(Type.Array(Label)),
   /** The task had failed after a lost attempt, so its first steps without a record may have had their effect. They do not run again. */
   wasCutOff: Type.Optional(Type.Literal(true)),

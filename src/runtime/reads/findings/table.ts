@@ -18,6 +18,7 @@ import type { Concern, Occurrence, HealthFacts, WorkSight } from './finding.ts';
 import { hungWork } from './hung-work.ts';
 import { queueFindings } from './standing-queues.ts';
 import { stuckRuns } from './stuck-runs.ts';
+import { pendingUndos } from './pending-undos.ts';
 import { overtakenWork } from './overtaken-work.ts';
 import { unfinishedRuns } from './unfinished-runs.ts';
 import { expiringVotes, voteProblems } from './vote-problems.ts';
@@ -208,6 +209,7 @@ export const findingTable = {
     coveredBy: ['unfinished_cleanups'],
     look: unfinishedRuns,
   },
+  pending_undos: { ...attention('failures', 'tasks'), noun: 'type with pending undos', look: pendingUndos },
   overtaken_work: {
     ...attention('failures', 'tasks'),
     noun: 'type with overtaken work',

@@ -16,6 +16,7 @@ import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { FailingStepIndex } from './failing-step-index.ts';
+import { PendingUndoIndex } from './pending-undo-index.ts';
 import { UnfinishedIndex } from './unfinished-index.ts';
 
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
@@ -32,6 +33,7 @@ export class RunDetails {
   readonly steps = new StepIndex();
   readonly failing = new FailingStepIndex();
   readonly unfinished = new UnfinishedIndex();
+  readonly pendingUndos = new PendingUndoIndex();
   readonly by = {
     onVersion: new Facet<number>(),
     startVersion: new Facet<number>(),
@@ -68,6 +70,7 @@ export class RunDetails {
     this.steps.touch(ordinal, task);
     this.failing.touch(ordinal, task);
     this.unfinished.touch(ordinal, task);
+    this.pendingUndos.touch(ordinal, task);
     if (task !== undefined && isBlockedByCall(task)) this.blockedActors.set(ordinal, task.spec.type);
     else this.blockedActors.delete(ordinal);
     if (task !== undefined && waitsWithUnread(task)) this.withUnread.set(ordinal);

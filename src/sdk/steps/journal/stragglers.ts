@@ -63,6 +63,15 @@ export class Stragglers {
       this.#failures?.set(operation, failure);
   }
 
+  /** Call when the first undo of a pass begins. It waits for the tries of these steps that have timed out, and may still act. */
+  undoing(undo: Operation, steps: readonly Operation[]): void {
+    const [operation, ...others] = steps.filter(({ timedOutTries }) => (timedOutTries?.size ?? 0) > 0);
+    if (operation === undefined) return;
+    const chain = Promise.resolve({ groups: [], hasCombinator: true, owner: undefined });
+    const failure = { operation, chain, group: new Set(others), queue: Promise.resolve() };
+    (this.#failures ??= new WeakMap<Operation, Failure>()).set(undo, failure);
+  }
+
   /** What the operation must await before it starts, or null. */
   before(operation: Operation): Promise<void> | null {
     const failure = this.#failures?.get(operation);

@@ -32,6 +32,8 @@ const undoOptions = { [ownRole]: 'undoes' } as StepOptions;
 
 export class UndoPass {
   isBeginning = false;
+  /** No undo has begun before the one that begins now. */
+  isFirst = true;
   readonly #journal: Journal;
   /** The next one last. */
   readonly #due: Due[];
@@ -52,7 +54,7 @@ export class UndoPass {
       if (journal.records.get(name)?.kind === 'step' || this.#failed?.names.includes(name) === true) continue;
       this.isBeginning = true;
       void step(journal, journal.keyId(), name, run, undoOptions);
-      this.isBeginning = false;
+      this.isBeginning = this.isFirst = false;
       return true;
     }
     return false;

@@ -136,7 +136,9 @@ export class Undos implements UndoRule {
       this.#declared.set(name, operation);
       this.#unmet.delete(name);
     } else if (declared.role === 'commits') this.#shield(operation, saved);
-    else if (declared.role === 'undoes' || this.#pass !== null) operation.shield = operation;
+    else if (this.#pass !== null) operation.shield = operation;
+    if (declared.role === 'undoes' && this.#pass?.isFirst === true)
+      this.#journal.stragglers.undoing(operation, [...this.#declared.values()]);
   }
 
   refusalOf(operation: Operation, runs: boolean, previous: Operation | undefined): Error | null {
