@@ -9,18 +9,30 @@ import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
 import { codecFor } from '../values/codec.ts';
+import type { StandardSchema } from '../values/standard-schema.ts';
+
+/** `KeptDefaults.receive` for one input of an instance. */
+export type WithDefaults = <Output>(
+  schema: StandardSchema | null,
+  json: unknown,
+  validate: () => Promise<Output>,
+) => Promise<Output>;
+
+/** Outside an attempt, no default is kept. */
+export const keepingNone: WithDefaults = (_schema, _json, validate) => validate();
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
 export async function checkedEvent(
   { events, errors }: CompiledChart,
   value: unknown,
   marks: string | undefined,
+  withDefaults = keepingNone,
 ): Promise<AnyEventObject> {
   checkType(value);
   if (events === null && marks === undefined) return value;
-  const event = await codecFor('machine', 'message').receive(events, { json: value, marks }, 'event', {
-    errors,
-  });
+  const event = await withDefaults(events, value, () =>
+    codecFor('machine', 'message').receive(events, { json: value, marks }, 'event', { errors }),
+  );
   checkType(event);
   return event;
 }
@@ -49,7 +61,11 @@ export type ActorOutcome =
   | { readonly status: 'error'; readonly error: unknown };
 
 /** How a task or vote has ended, for the actor that stands for it. `work` is null for the task of a promise or callback. */
-export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<ActorOutcome> {
+export async function outcomeOf(
+  work: ActorWork | null,
+  end: ActorEnd,
+  withDefaults: WithDefaults,
+): Promise<ActorOutcome> {
   const failed = (message: string, code?: string, cause?: Error): ActorOutcome => ({
     status: 'error',
     error: new ActorError(end, message, code, cause),
@@ -73,7 +89,10 @@ export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<
   try {
     const type = work?.kind === 'task' ? work.type : null;
     const sent = { json: end.result ?? null, marks: end.exactMarks };
-    const output = await codecFor(type, 'answer').receive(type?.result ?? null, sent, 'result');
+    const schema = type?.result ?? null;
+    const output = await withDefaults(schema, sent.json, () =>
+      codecFor(type, 'answer').receive(schema, sent, 'result'),
+    );
     return { status: 'done', output };
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;

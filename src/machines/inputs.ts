@@ -6,7 +6,14 @@ import type { ActorFailure } from './actor-task.ts';
 import { workOf } from './actors.ts';
 import type { CompiledChart } from './chart.ts';
 import type { ActorMessage } from './effects.ts';
-import { isReserved, outcomeOf, unhandled, type ActorEnd, type ActorOutcome } from './events.ts';
+import {
+  isReserved,
+  outcomeOf,
+  unhandled,
+  type ActorEnd,
+  type ActorOutcome,
+  type WithDefaults,
+} from './events.ts';
 import { locate } from './known.ts';
 import { nameOf, update } from './stand-ins.ts';
 import type { StoredActor, StoredMachine, StoredTimer } from './stored.ts';
@@ -81,11 +88,12 @@ export async function takeEnd(
   chart: CompiledChart,
   stored: StoredMachine,
   end: ActorEnd,
+  withDefaults: WithDefaults,
 ): Promise<Input | null> {
   const actor = running(stored, end.key);
   if (actor === undefined) return null;
   const logic = locate(chart, stored.actors).find((each) => each.actor === actor)?.logic;
-  const plain = await outcomeOf(workOf(logic), end);
+  const plain = await outcomeOf(workOf(logic), end, withDefaults);
   return {
     kind: 'actor',
     ...(actor.kind !== undefined && { isWrapped: true }),

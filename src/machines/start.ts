@@ -4,6 +4,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import type { InstanceInput } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
+import { keepingNone } from './events.ts';
 import { unknownIn } from './known.ts';
 import { historyIn } from './restore.ts';
 import { tablesOfLogic, unknownActor, type MachineTables } from './sources.ts';
@@ -40,16 +41,15 @@ export async function startOf(
     checksSnapshot,
   }: Pick<InstanceInput, 'inputMarks' | 'fromSnapshot' | 'checksSnapshot'>,
   approve?: Approve,
+  withDefaults = keepingNone,
 ): Promise<(tree: ActorTree) => void> {
   if (checksSnapshot === true && chart.acceptSnapshots !== true) throw refusalOfSnapshot();
   const [schema, field] = fromSnapshot ? [null, 'snapshot'] : [chart.input, 'input'];
-  const value = await codecFor('machine', 'payload')
-    .receive(schema, { json: payload, marks }, field, {
-      errors: chart.errors,
-    })
-    .catch((error: unknown) => {
-      throw isMismatch(error) ? markRefusedPayload(error) : error;
-    });
+  const value = await withDefaults(schema, payload, () =>
+    codecFor('machine', 'payload').receive(schema, { json: payload, marks }, field, { errors: chart.errors }),
+  ).catch((error: unknown) => {
+    throw isMismatch(error) ? markRefusedPayload(error) : error;
+  });
   const snapshot = fromSnapshot ? checkedSnapshot(chart, value) : null;
   await approve?.(value, fromSnapshot);
   if (snapshot === null) return (tree) => tree.start(tree.references.fromOutside(value) ?? undefined);

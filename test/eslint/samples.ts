@@ -169,10 +169,13 @@ export const samples: readonly Sample[] = [
   ...bodies(
     'no-unstable-schema',
     [
-      'await receive("a", { schema: z.number().default(Date.now) })',
-      'await receive("a", { schema: z.string().default(crypto.randomUUID) })',
+      'await receive("a", { schema: z.number().catch(Date.now) })',
+      'await receive("a", { schema: z.number().min(Date.now()).default(0) })',
     ],
     [
+      'await receive("a", { schema: z.number().default(Date.now) })',
+      'await receive("a", { schema: v.optional(v.date(), () => new Date()) })',
+      'await receive("a", { schema: z.string().default(crypto.randomUUID) })',
       'await receive("a", { schema: z.string().uuid().default(NIL) })',
       'const at = await step("a", () => Date.now()); await receive("b", { schema: z.number().min(at) })',
       'defineTask("plain", { payload: z.date().min(new Date()) })',
@@ -182,7 +185,7 @@ export const samples: readonly Sample[] = [
   ...modules(
     ['no-unstable-schema'],
     [
-      `defineWorkflow('a', { payload: z.object({ id: z.string().default(() => nanoid()) }) })`,
+      `defineWorkflow('a', { payload: z.object({ at: z.number().max(Date.now()) }) })`,
       `const isLater = (at) => at > Date.now(); const payload = z.number().refine(isLater); defineWorkflow('a', { payload })`,
     ],
   ),
@@ -382,7 +385,7 @@ export const samples: readonly Sample[] = [
   ),
   ...bodies(
     'no-unstable-schema',
-    ['await receive("a", { schema: z.any().default(Temporal.Now.instant) })'],
+    ['await receive("a", { schema: z.any().catch(Temporal.Now.instant) })'],
     [],
   ),
   ...bodies(

@@ -345,6 +345,16 @@ export const workflows: readonly Mutant[] = [
     ),
   },
   {
+    breaks: "a schema's default function gives each attempt another value",
+    file: 'src/values/kept-defaults.ts',
+    find: 'if (kept === undefined) return true;',
+    replace: 'if (true) return true;',
+    tests: of(
+      'values/kept-defaults',
+      'a plain task has the same defaults in every attempt, and stores no constant',
+    ),
+  },
+  {
     breaks: 'a full fleet starts new runs while others wait for memory',
     file: 'src/domain/capacity/capacity-queue.ts',
     find: 'return this.hasQueueForBytes &&',

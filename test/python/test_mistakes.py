@@ -154,6 +154,23 @@ def test_defaults_that_change_are_the_same_in_a_replay(app, serve, fleet):
     assert seen[0][0].lines[1].id == given
 
 
+def test_a_plain_task_gets_the_same_defaults_in_every_attempt(app, serve, fleet):
+    seen = []
+
+    class Payout(Order):
+        day: int = Field(default_factory=lambda: len(seen))
+
+    @app.task()
+    async def payout(ctx, payout: Payout):
+        seen.append(payout)
+        if len(seen) == 1:
+            raise conclave.RetryLater(0.01)
+
+    serve()
+    result(fleet.submit("payout", {"lines": [{}]}))
+    assert len(seen) == 2 and seen[0] == seen[1]
+
+
 def test_a_forgotten_await_fails_the_task_before_the_next_effect(app, serve, fleet):
     calls = []
 

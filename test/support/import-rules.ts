@@ -306,6 +306,7 @@ export const entryPoints: Readonly<Record<string, readonly string[]>> = {
     'array-names.ts',
     'placeholders.ts',
     'standard-schema.ts',
+    'kept-defaults.ts',
     'stored.ts',
     'exact-type.ts',
     'unsupported.ts',

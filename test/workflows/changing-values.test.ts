@@ -1,6 +1,5 @@
 /** A value that a step or a replay would see otherwise than plain code does is refused or reported, in the first run if possible. */
-import { randomUUID } from 'node:crypto';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
 import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
@@ -16,31 +15,6 @@ async function warningsOf(options, handler, payload: unknown = {}) {
   expect((await task.outcome()).status).toBe('completed');
   return (await logOf(task)).match(/warning: [^;]*/g) ?? [];
 }
-
-describe('a default of a schema', () => {
-  const schemaWith = (make) => z.object({ reference: z.string().default(make) });
-
-  test.each([
-    ['payload', (schema) => [{ payload: schema }, (_, { sleep }) => sleep('pause', HOUR)]],
-    ['message', (schema) => [{ messages: schema }, (_, { receive }) => receive('paid')]],
-    ['result', (schema) => [{}, (_, { step }) => step('load', () => ({}), { schema })]],
-  ])('is reported for a %s if it is random', async (_name, workflowWith) => {
-    expect(await warningsOf(...workflowWith(schemaWith(() => randomUUID())))).toEqual([
-      expect.stringContaining('a schema fills in reference with another value each time'),
-    ]);
-    expect(await warningsOf(...workflowWith(schemaWith(() => 'none')))).toEqual([]);
-  });
-
-  test('is reported by the replay if it is the time', async () => {
-    let now = 'early';
-    const warnings = await warningsOf({ payload: schemaWith(() => now) }, async (_, { step, sleep }) => {
-      await step('first', () => null);
-      now = 'late';
-      await sleep('pause', HOUR);
-    });
-    expect(warnings).toEqual([expect.stringContaining('a schema fills in reference')]);
-  });
-});
 
 test.each([
   ['does not get payload.isGreeted', z.object({ price: z.number() }), { isGreeted: true }],

@@ -1,14 +1,14 @@
 import type { Node } from 'estree';
-import { ancestorsOf, contains, dottedNameOf, is, nameOf, parentOf, propertyOf } from '../nodes.ts';
+import { ancestorsOf, contains, is, nameOf, parentOf, propertyOf } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { chance, isClockFunction, readsClock, readsTemporalClock } from '../sources.ts';
+import { isClockFunction, readsClock, readsTemporalClock } from '../sources.ts';
 import type { Workflows } from '../workflows.ts';
 
 export const noUnstableSchema = ruleOf(
-  "A workflow's schema must not use the clock or a random default",
+  "A workflow's schema must use the clock only for a default",
   {
     unstable:
-      'This schema uses `{{value}}`, and runs again in each replay, where it may refuse or change a value that it had accepted. Let the sender give the value, or use `now()` or `uuid(name)` in the handler.',
+      'This schema uses `{{value}}`, and runs again in each replay, where it may refuse or change a value that it had accepted. Use `now()` in the handler.',
   },
   (workflows) => {
     const { file } = workflows;
@@ -21,10 +21,8 @@ export const noUnstableSchema = ruleOf(
         if (!workflows.calls.some(({ call }) => contains(value, call))) parts.add(value);
       }
     return file.nodes
-      .filter(
-        (node) =>
-          readsClock(node) || readsTemporalClock(node) || isPassedClock(node) || isRandomDefault(node),
-      )
+      .filter((node) => readsClock(node) || readsTemporalClock(node) || isPassedClock(node))
+      .filter((node) => !isInDefault(node))
       .filter((node) => [...parts].some((part) => contains(part, node)))
       .map((node) => ({ node, messageId: 'unstable', shown: { value: node } }));
   },
@@ -49,11 +47,16 @@ function isPassedClock(node: Node): boolean {
   return parent?.type === 'CallExpression' && !is(parent.callee, node);
 }
 
-/** Elsewhere in a schema, `uuid` and the like name a format. */
-function isRandomDefault(node: Node): boolean {
-  if (parentOf(node)?.type !== 'CallExpression' || !chance.test(dottedNameOf(node))) return false;
-  return ancestorsOf(node).some(
-    (each) =>
-      each.type === 'CallExpression' && nameOf(each.callee) === 'default' && !contains(each.callee, node),
-  );
+/** What a default fills in is stored. Valibot takes it as the second argument of `optional` and the like. */
+function isInDefault(node: Node): boolean {
+  return ancestorsOf(node).some((each) => {
+    if (each.type !== 'CallExpression') return false;
+    const name = nameOf(each.callee);
+    const first = /^(?:_?default|prefault)$/.test(name)
+      ? -1
+      : /^(?:optional|nullish|nullable)$/.test(name)
+        ? 1
+        : null;
+    return first !== null && each.arguments.slice(first).some((argument) => contains(argument, node));
+  });
 }

@@ -51,7 +51,9 @@ class TaskSaves:
         self._lock = asyncio.Lock()
 
     async def save(self, name: str, value: Any) -> None:
-        record: Record = {"name": name, "value": value}
+        await self.store({"name": name, "value": value})
+
+    async def store(self, record: Record) -> None:
         async with self._lock:
             # A daemon that stops for a move can still save where its next attempt continues.
             while not self._attempt.is_aborted or self._attempt.assignment.get("isDaemon"):

@@ -29,6 +29,7 @@ class Field(NamedTuple):
     #: Its key in the JSON that is written, and the paths at which validation looks for it.
     key: str
     paths: list[list[str | int]]
+    has_factory: bool = False
 
     @property
     def is_read_elsewhere(self) -> bool:
@@ -46,8 +47,11 @@ def fields_of(cls: Any) -> list[Field] | None:
         return None
     hints, infos = hints_of(cls), getattr(cls, "__pydantic_fields__", {})
     config = getattr(cls, "__pydantic_config__", {})
-    names = [each.name for each in dataclasses.fields(cls)]
-    return [_field(name, infos.get(name) or FieldInfo.from_annotation(hints.get(name, Any)), config) for name in names]
+    fields = []
+    for each in dataclasses.fields(cls):
+        field = _field(each.name, infos.get(each.name) or FieldInfo.from_annotation(hints.get(each.name, Any)), config)
+        fields.append(field if each.default_factory is dataclasses.MISSING else field._replace(has_factory=True))
+    return fields
 
 
 def fields_in(value: object) -> list[Field] | None:
@@ -61,7 +65,7 @@ def _field(name: str, info: FieldInfo, config: Mapping[str, Any]) -> Field:
     paths: list[list[str | int]] = [each.path if isinstance(each, AliasPath) else [each] for each in choices]
     if config.get("populate_by_name") or config.get("validate_by_name"):
         paths.append([name])
-    return Field(name, info.annotation, info.serialization_alias or name, paths)
+    return Field(name, info.annotation, info.serialization_alias or name, paths, info.default_factory is not None)
 
 
 def path_of(cls: type) -> str:

@@ -1,4 +1,5 @@
 /** An attempt that exists only in this process. It has a task's records, and no way to reach the fleet, so none of its writes is ever answered. */
+import { FILLED_RECORD } from '../../values/kept-defaults.ts';
 import { attemptNumbersOf } from '../../runtime/agent/attempts/running-task.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
@@ -89,7 +90,9 @@ export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, 
     isLeaving: false,
     shouldHandBack: true,
     handBack: forever,
-    commit: forever,
+    // A task waits for the record of its payload's defaults before it begins anything.
+    commit: ({ values }) =>
+      values?.every(({ name }) => name === FILLED_RECORD) === true ? Promise.resolve() : forever(),
     fetchMessages: forever,
     reportLate: nothing,
     freeSlot: nothing,

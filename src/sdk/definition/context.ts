@@ -5,13 +5,13 @@
 import type { AttemptAccess } from '../../runtime/agent/attempts/handler-context.ts';
 import { contextKey } from '../../lib/context-key.ts';
 import type { PackedValue } from '../../values/codec.ts';
+import type { KeptDefaults } from '../../values/kept-defaults.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { Definition, StepRules } from './definition.ts';
 import type { Handler } from '../tasks/handler.ts';
 import type { Binding } from './binding.ts';
 
 export interface TypeWarnings {
-  ofPayload(context: object, schema: StandardSchema, values: Record<'input' | 'output', unknown>): void;
   /** Never settles if the task must wait for corrected code. */
   ofSuccessor(
     context: object,
@@ -41,6 +41,8 @@ export interface StepsAccess {
   hasBegun(name: string): boolean;
   /** Undefined if the task gets the `values` of these rules. */
   keptValues(rules: StepRules): KeptValues | undefined;
+  /** What the payload's schema fills in. */
+  payloadDefaults(rules: StepRules): KeptDefaults;
   /** Ends the attempt, and lets the task wait for other code. Never settles. */
   diverge(error: Error): Promise<never>;
   /** Ends the attempt, and fails the task with `INVALID` for this field, whatever retries it has. Never settles. */

@@ -6,6 +6,7 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { markRefusedPayload } from '../../values/errors/refused-payload.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { arriving, codecFor, isMismatch, type PackedValue } from '../../values/codec.ts';
+import type { KeptDefaults } from '../../values/kept-defaults.ts';
 import { Continuation } from '../steps/continuation.ts';
 import type { Handler, TaskContext } from '../tasks/handler.ts';
 import { readPayload, migrated } from './stored-input.ts';
@@ -150,14 +151,15 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
   return async (task, context) => {
     const access = accessOf(context);
     const sent = packedPayloadOf(task.payload, access);
-    const payload = await takePayload(definition, sent, access);
+    const defaults = schema === null ? undefined : access.steps?.payloadDefaults?.(definition);
+    const payload = await takePayload(definition, sent, access, defaults);
+    const filled = defaults?.takeRecord();
+    if (filled !== undefined) await access.workflow?.().commit({ values: [filled] });
     if (approval !== undefined) await requireApproval(approval, payload, sent, access);
     const warnings = access.steps?.warnings;
     let handed = context;
     if (definition.kind === 'task') handed = access.steps?.followPlain?.(definition, context) ?? context;
     else access.steps?.follow?.(definition, context);
-    if (schema !== null && sent.marks === undefined && definition.migrate === undefined)
-      warnings?.ofPayload(context, schema, { input: task.payload, output: payload });
     let returned: unknown;
     try {
       const steps = definition.kind === 'workflow' ? access.steps : undefined;
@@ -183,7 +185,12 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
 }
 
 /** The payload for the handler. Never settles if its refusal makes the task diverge. */
-function takePayload(definition: Definition, sent: PackedValue, access: ContextAccess): Promise<unknown> {
+function takePayload(
+  definition: Definition,
+  sent: PackedValue,
+  access: ContextAccess,
+  defaults?: KeptDefaults,
+): Promise<unknown> {
   const { version, migrate } = definition;
   const origin = version > FIRST_VERSION || migrate !== undefined ? access.origin?.() : undefined;
   if (migrate === undefined && sent.json !== null) origin?.takenAsItIs?.(version);
@@ -192,7 +199,12 @@ function takePayload(definition: Definition, sent: PackedValue, access: ContextA
   // Any other payload is the same under both `values`, and a plain task has no steps with which it could have begun.
   const mayDiffer = definition.kind !== 'task' && (sent.marks !== undefined || migrate !== undefined);
   const kept = mayDiffer ? access.steps?.keptValues?.(definition) : undefined;
-  const read = readPayload(kept ? { ...definition, ...kept } : definition, sent, origin?.version ?? null);
+  const read = readPayload(
+    kept ? { ...definition, ...kept } : definition,
+    sent,
+    origin?.version ?? null,
+    defaults,
+  );
   if (definition.payload === null && definition.replay !== 'strict') return read;
   return read.catch((error: unknown) => {
     if (isMismatch(error)) markRefusedPayload(error);

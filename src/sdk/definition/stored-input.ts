@@ -3,6 +3,7 @@ import { invalidField } from '../../domain/base/errors.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import { type PackedValue, codecFor } from '../../values/codec.ts';
+import type { KeptDefaults } from '../../values/kept-defaults.ts';
 import type { Definition } from './definition.ts';
 
 /** Applies `migrate` and the schema. Rejects if either refuses the payload. */
@@ -10,9 +11,13 @@ export function readPayload(
   rules: Definition,
   sent: PackedValue,
   fromVersion: PayloadOrigin['version'],
+  defaults?: KeptDefaults,
 ): Promise<unknown> {
-  const receive = (value: PackedValue): Promise<unknown> =>
-    codecFor(rules, 'payload').receive(rules.payload, value, 'payload');
+  const receive = (value: PackedValue): Promise<unknown> => {
+    const validate = (): Promise<unknown> =>
+      codecFor(rules, 'payload').receive(rules.payload, value, 'payload');
+    return defaults?.receive('payload', rules.payload, value.json, validate) ?? validate();
+  };
   return rules.migrate === undefined ? receive(sent) : migrated(rules, sent, fromVersion).then(receive);
 }
 

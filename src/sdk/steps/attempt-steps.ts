@@ -6,6 +6,7 @@ import type { AttemptAccess, AttemptContext } from '../../runtime/agent/attempts
 import { finalIfLasting } from '../../runtime/agent/attempts/lasting-refusals.ts';
 import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
+import { FILLED_RECORD, KeptDefaults } from '../../values/kept-defaults.ts';
 import { isUnwrapped, type Binding } from '../definition/binding.ts';
 import { accessOf, type KeptValues, type StepsAccess } from '../definition/context.ts';
 import type { Definition, StepRules } from '../definition/definition.ts';
@@ -107,6 +108,16 @@ export class AttemptSteps implements StepsAccess {
 
   keptValues(rules: StepRules): KeptValues | undefined {
     return keptValuesOf(workflowOf(this.#context), rules, this.#journal?.names.used ?? []);
+  }
+
+  payloadDefaults({ temporal }: StepRules): KeptDefaults {
+    const runtime = this.#runtime;
+    // A plain task with constant defaults needs no attempt of a workflow.
+    return new KeptDefaults({
+      temporal,
+      stored: () => runtime.existingWorkflow()?.saved.get(FILLED_RECORD)?.value,
+      attempt: { now: () => runtime.recentTime(), warn: (text) => runtime.workflow().warn(text) },
+    });
   }
 
   diverge(error: Error): Promise<never> {

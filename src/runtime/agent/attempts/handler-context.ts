@@ -46,6 +46,7 @@ export type AttemptHandler = (task: RunningTask, context: AttemptContext & Taggi
 export interface ContextOwner extends Pick<RunningAttempt, 'abort' | 'leftBecause' | 'isSignalTaken'> {
   readonly durable: WorkflowAttempt | null;
   exactType?: object | undefined;
+  readonly sentAt?: number;
 }
 
 /** What the members of a context do. One object serves all attempts of an agent. */
@@ -110,6 +111,11 @@ export class AttemptAccess<Running extends ContextOwner = ContextOwner> {
   /** Null for a task that has saved nothing, until `workflow` is called. */
   existingWorkflow(): WorkflowAttempt | null {
     return this.#running.durable;
+  }
+
+  /** A recent ledger time. Unlike `workflow().now()`, it leaves a plain task as it is. */
+  recentTime(): number {
+    return this.#running.sentAt ?? this.workflow().now();
   }
 
   /** The result is then written with the exact values of this type. */

@@ -18,7 +18,7 @@ export interface Declaration {
   readonly role: 'undo' | 'none' | 'commits' | 'undoes' | 'settles';
   readonly undo?: UndoFunction;
   /** Default: the operation itself, with its result. */
-  targets?: () => readonly UndoTarget[];
+  targets?: (operation: { readonly name: string; readonly after: number }) => readonly UndoTarget[];
   /** It may have had its side effect: it has begun, and not each of its tries was refused. */
   mayHaveActed: boolean;
   /** The generation in its key, if an earlier attempt has begun it. */

@@ -105,7 +105,7 @@ export function undoNameOf(name: string, use: number): string {
 function undosOf(journal: Journal, operation: Operation): Due[] {
   const { undo, targets, result, generation } = operation.behaviour.declared as Required<Declaration>;
   const own = [{ name: operation.name, fields: () => ({ result }) }];
-  return ((targets as Declaration['targets'])?.() ?? own).map(({ name, fields }) => {
+  return ((targets as Declaration['targets'])?.(operation) ?? own).map(({ name, fields }) => {
     const stepKey = stepKeyOf(journal.keyId(), generation, name);
     return {
       name: undoNameOf(name, operation.use),

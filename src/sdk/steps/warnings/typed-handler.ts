@@ -2,11 +2,10 @@
 import { workflowOf, type WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { lossInTaskResult } from './result-losses.ts';
 import { needsCorrection } from '../journal/names.ts';
-import { convertedAgain, warningOfRemovedField, warnOfUnstableDefaults } from './schema-effects.ts';
+import { convertedAgain, warningOfRemovedField } from './schema-effects.ts';
 import type { TypeWarnings } from '../../definition/context.ts';
 
 export const typeWarnings: TypeWarnings = {
-  ofPayload: (context, schema, values) => warnOfUnstableDefaults(schema, values, warnerFor(context)),
   ofSuccessor: async (context, schema, payloads) => {
     const warning = warningOfRemovedField(payloads);
     if (warning !== null) warnerFor(context).warn(warning);
