@@ -224,6 +224,11 @@ test('fleet.deleteMany', async () => {
   await fleet.deleteMany({ group: 'user:ada' }, { before });
 });
 
+test('fleet.countTasks', async () => {
+  await fleet.submitMany(scan, [{ path: '/etc' }, { path: '/usr' }], { tags: ['nightly'] });
+  expect(await fleet.countTasks({ type: scan, tag: 'nightly' })).toEqual({ total: 2 });
+});
+
 test('fleet.cancelMany', async () => {
   await fleet.submitMany(scan, [{ path: '/etc' }, { path: '/usr' }], { delayMs: 60_000 });
   const { count, before } = await fleet.cancelMany({ type: 'scan' }, { dryRun: true });

@@ -42,8 +42,17 @@ import { typeFrom } from '../sdk/definition/task.ts';
 import { definitionKey } from '../sdk/definition/keys.ts';
 import type { NamingType, TypedTask, TaskType } from '../sdk/definition/types.ts';
 import { versionFieldsOf } from '../sdk/definition/typed-tasks.ts';
+import {
+  indexerOf,
+  type IndexedType,
+  type IndexFields,
+  type IndexFunctions,
+} from '../sdk/definition/indexing.ts';
+import { indexedSnapshot, type IndexedSnapshot } from './indexed-snapshot.ts';
 
-export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
+export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output, Fields = IndexFields> {
+  /** Up to eight fields by which `where` finds instances. Each function gets the snapshot. Raise `version` when a field changes its meaning. Default none. */
+  readonly index?: IndexFunctions<IndexedSnapshot<NoInfer<Machine>>, Fields> | undefined;
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
   readonly input?: StandardSchema<Input, InputFrom<Machine>> | undefined;
   /**
@@ -95,8 +104,10 @@ export interface MachineType<
   Input = InputFrom<Machine>,
   Event = EventFromLogic<Machine>,
   Output = OutputFrom<Machine>,
+  Fields = IndexFields,
 >
   extends
+    IndexedType<Fields>,
     Omit<TaskType<Input, unknown, unknown, Output>, 'handle'>,
     NamingType<InstanceHandle<Machine, Input, Event, Output>> {
   readonly machine: Machine;
@@ -120,11 +131,12 @@ export function defineMachine<
   Input = InputFrom<Machine>,
   Event = EventFromLogic<Machine>,
   Output = OutputFrom<Machine>,
+  Fields extends IndexFields = IndexFields,
 >(
   type: string,
   machine: Machine,
-  options: MachineOptions<Machine, Input, Event, Output> = {},
-): MachineType<Machine, Input, Event, Output> {
+  options: MachineOptions<Machine, Input, Event, Output, Fields> = {},
+): MachineType<Machine, Input, Event, Output, Fields> {
   checkDefinition(type, machine, options);
   const { input = null, events = null, output = null, version = 1, migrate = null, defaults } = options;
   const { actors = {}, approval } = options;
@@ -155,6 +167,9 @@ export function defineMachine<
     return runInstance(chart, {
       task,
       durable: withShape(attempt, shape),
+      indexer:
+        options.index &&
+        indexerOf(options.index, attempt, (stored) => indexedSnapshot(chart, stored, context.log)),
       write: context.write,
       log: context.log,
       approve: (value, isSnapshot) => {

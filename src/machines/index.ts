@@ -10,3 +10,4 @@ export type { InstanceHandle, InstanceObserver, InstanceSnapshot, RequestSnapsho
 export type { HistoryOptions } from '../sdk/fleet/history.ts';
 export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
 export type { WaitForOptions } from '../sdk/requests/wait-limit.ts';
+export type { IndexedSnapshot } from './indexed-snapshot.ts';

@@ -55,7 +55,17 @@ const AgentSchema = Type.Object(
 const ListedTaskSchema = Type.Object(
   {
     ...pick(task, 'id', 'type', 'name', 'status', 'priority', 'target'),
-    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt', 'diverged', 'unfinished'),
+    ...pick(
+      task,
+      'agent',
+      'attempt',
+      'proposal',
+      'submittedAt',
+      'endedAt',
+      'diverged',
+      'unfinished',
+      'index',
+    ),
   },
   closed,
 );
@@ -160,7 +170,16 @@ const type = TypeViewSchema.properties;
 const TypeSchema = Type.Object(
   {
     ...pick(type, 'type', 'kind', 'versions', 'agents', 'agentCount', 'open', 'defaults'),
-    ...pick(type, 'hasApproval', 'hasFailureHook', 'cleanupMs', 'methods', 'schemas', 'areSchemasLeftOut'),
+    ...pick(
+      type,
+      'hasApproval',
+      'hasFailureHook',
+      'cleanupMs',
+      'methods',
+      'index',
+      'schemas',
+      'areSchemasLeftOut',
+    ),
   },
   closed,
 );
@@ -174,11 +193,12 @@ const ballots = untrustedFields('reason', 'choice');
 const differences: Differences = new Map<object, Readonly<Record<string, Difference>>>([
   [StatusSchema, untrustedFields('reasons')],
   [status.pauses.items, untrustedFields('reason')],
-  [ListedTaskSchema, untrustedFields('name', 'target', 'diverged')],
+  [ListedTaskSchema, untrustedFields('name', 'target', 'diverged', 'index')],
   [
     ExplainedSchema,
     untrustedFields(
       'retryAdvice',
+      'index',
       'diverged',
       'target',
       'why',
@@ -202,7 +222,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [
     TypeSchema,
     {
-      ...untrustedFields('methods', 'schemas'),
+      ...untrustedFields('methods', 'index', 'schemas'),
       defaults: { ...isUntrusted, outward: (value) => untrusted(defaults.outward(value)) },
     },
   ],
@@ -228,7 +248,7 @@ export const shapes = {
         tasks: Type.Array(ListedTaskSchema),
         total,
         next,
-        ...pick(TasksPageSchema.properties, 'archivedRuns'),
+        ...pick(TasksPageSchema.properties, 'archivedRuns', 'unindexed'),
         warnings,
       },
       closed,

@@ -4,6 +4,7 @@ import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods 
 import type { ValuesOption } from '../values/codec.ts';
 import type { HandleOptions } from '../sdk/definition/on-failure.ts';
 import type { TaskHandler } from '../sdk/definition/binding.ts';
+import type { IndexFields } from '../sdk/definition/indexing.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */
@@ -20,7 +21,8 @@ export interface ActorDeclaration<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
-> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event>, 'methods' | 'schemas'> {
+  Fields = IndexFields,
+> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event, Fields>, 'methods' | 'schemas'> {
   /** The schemas of each method, such as `{ add: { argument: z.string(), result: z.number() }, clear: {} }`. */
   readonly methods: Declared;
 }
@@ -56,7 +58,8 @@ export interface DeclaredActor<
   Methods = unknown,
   Implemented = never,
   Event = unknown,
-> extends Omit<ActorType<State, Methods, Event>, 'handle'> {
+  Fields = IndexFields,
+> extends Omit<ActorType<State, Methods, Event, Fields>, 'handle'> {
   /**
    * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
    * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.

@@ -17,6 +17,7 @@ import type {
 import { actorTypeOf, defineActor } from './define.ts';
 import type { ActorType, ActorValues, AnyCaller, HeardEvent } from './types.ts';
 import type { ValuesOption } from '../values/codec.ts';
+import type { IndexFields } from '../sdk/definition/indexing.ts';
 
 // The built package loads this file when a program first needs either function.
 export { defineActor };
@@ -34,20 +35,26 @@ export function declareActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
+  Fields extends IndexFields = IndexFields,
 >(
   type: string,
-  declaration: ActorDeclaration<State, Declared, Values, Caller, Event>,
+  declaration: ActorDeclaration<State, Declared, Values, Caller, Event, Fields>,
 ): DeclaredActor<
   State,
   DeclaredMethods<Declared, ActorValues<Values>>,
   ImplementedMethods<State, Declared, ActorValues<Values>, Caller, Event>,
-  HeardEvent<Event, ActorValues<Values>>
+  HeardEvent<Event, ActorValues<Values>>,
+  Fields
 > {
   const declared = Object.entries(methodsIn(declaration));
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));
   const definedWith = (methodOf: (name: string, method: MethodDeclaration) => Method): Defined => {
     const methods = Object.fromEntries(declared.map(([name, method]) => [name, methodOf(name, method)]));
-    return actorTypeOf(type, { ...declaration, methods, schemas });
+    return actorTypeOf(type, {
+      ...(declaration as ActorDeclaration<unknown, unknown, ValuesOption, unknown>),
+      methods,
+      schemas,
+    });
   };
   const handle = (methods: unknown, options?: HandleOptions): ActorHandler<object, object> => {
     const actor = definedWith((name, method) => implementationOf(methods, name, method));

@@ -32,6 +32,7 @@ import { newDefinition } from '../sdk/definition/definition.ts';
 import { optionsOf } from '../sdk/definition/options.ts';
 import { bind } from '../sdk/definition/run-attempt.ts';
 import { typeFrom } from '../sdk/definition/task.ts';
+import type { IndexFields } from '../sdk/definition/indexing.ts';
 
 type AnyDefinition = ActorDefinition<unknown, unknown, ValuesOption, unknown>;
 
@@ -50,18 +51,20 @@ export function defineActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
+  Fields extends IndexFields = IndexFields,
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event>, Values> & {
+  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event, Fields>, Values> & {
     readonly methods: ActorMethods<NoInfer<State>, ActorValues<Values>, NoInfer<Caller>, NoInfer<Event>>;
   },
 ): ActorType<
   State,
   [ActorValues<Values>] extends ['exact'] ? ExactMethods<Methods> : Methods,
-  HeardEvent<Event, ActorValues<Values>>
+  HeardEvent<Event, ActorValues<Values>>,
+  Fields
 > {
-  return actorTypeOf(type, definition) as never;
+  return actorTypeOf(type, definition as AnyDefinition) as never;
 }
 
 /** `defineActor` without its types. Throws `INVALID`. */
@@ -128,6 +131,7 @@ function codeOf(definition: AnyDefinition): ActorCode {
     events: definition.events,
     migrate,
     idleMs: definition.idleMs,
+    index: definition.index,
     errors: classesIn(errors, 'type'),
     steps: steps && { ...steps },
     values: definition.values === 'exact' ? 'exact' : undefined,

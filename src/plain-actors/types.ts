@@ -16,6 +16,7 @@ import type { Carried } from '../domain/base/carried.ts';
 import type { TaskHandler } from '../sdk/definition/binding.ts';
 import type { CallableType, TaskType } from '../sdk/definition/types.ts';
 import type { Submitter } from '../domain/base/submitter.ts';
+import type { IndexedType, IndexFields, IndexFunctions } from '../sdk/definition/indexing.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [
@@ -135,6 +136,7 @@ export interface ActorDefinition<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
+  Fields = IndexFields,
 > {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
@@ -150,6 +152,8 @@ export interface ActorDefinition<
   readonly keepCaller?: boolean | undefined;
   /** A synchronous Standard Schema that types the events. Listeners get its output, and `emit` throws for a mismatch. Default none. */
   readonly events?: StandardSchema<unknown, Event> | undefined;
+  /** Up to eight fields by which `where` finds actors. Each function gets the state. Raise `version` when a field changes its meaning. Default none. */
+  readonly index?: IndexFunctions<NoInfer<State>, Fields> | undefined;
   /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */
   readonly version?: number | undefined;
   /** Returns the state for one that a lower version has stored. Give `old` its type yourself. Default: the state stays as it is. */
@@ -182,8 +186,9 @@ type Replies<Methods> = {
 };
 
 /** A task type whose tasks are actors, as returned by `defineActor`. */
-export interface ActorType<State = unknown, Methods = unknown, Event = unknown>
+export interface ActorType<State = unknown, Methods = unknown, Event = unknown, Fields = IndexFields>
   extends
+    IndexedType<Fields>,
     Omit<
       TaskType<unknown, unknown, unknown, unknown, CallMessage<Methods>, unknown, Replies<Methods>>,
       'handle'

@@ -47,12 +47,15 @@ export type ValuesOption = 'exact' | 'json' | undefined;
 /**
  * The options of a definition, as a parameter. In a call like `defineActor<State, Methods>(type, options)`, the compiler infers nothing, so
  * `Values` is undefined. This then also admits options whose type leaves `values` open. A literal with `values: 'json'` is still an error.
- * `defaults` stays outside the condition, where a function would not get its parameter typed.
+ * `defaults` and `index` stay outside the condition, where a function would not get its parameter typed.
  */
-export type WithOpenValues<Options extends { readonly defaults?: unknown }, Values> =
+export type WithOpenValues<
+  Options extends { readonly defaults?: unknown; readonly index?: unknown },
+  Values,
+> =
   | Options
-  | (Pick<Options, 'defaults'> &
-      ([Values] extends [undefined] ? Omit<Options, 'values' | 'defaults'> : never));
+  | (Pick<Options, 'defaults' | 'index'> &
+      ([Values] extends [undefined] ? Omit<Options, 'values' | 'defaults' | 'index'> : never));
 
 export function modeOf(type: CodecMode | object | null | undefined): CodecMode {
   if (typeof type !== 'object' || type === null) return type ?? 'json';

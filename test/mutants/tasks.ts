@@ -346,4 +346,31 @@ export const tasks: readonly Mutant[] = [
     replace: '',
     tests: of('hooks/around', 'the work runs once under a hook that %s'),
   },
+  {
+    breaks: 'a task keeps its index when code without one changes its state',
+    file: 'src/domain/reports/index-changes.ts',
+    find: 'return isChanged ? null : undefined;',
+    replace: 'return undefined;',
+    tests: of(
+      'simulation/reads/indexed-fields',
+      'is unindexed once code without the index has changed it, which stops a bulk change',
+    ),
+  },
+  {
+    breaks: 'a bulk change with where passes over unindexed tasks',
+    file: 'src/runtime/reads/indexes/selection.ts',
+    find: 'if (unindexed === 0) return null;',
+    replace: 'if (unindexed >= 0) return null;',
+    tests: of(
+      'simulation/reads/indexed-fields',
+      'is unindexed once code without the index has changed it, which stops a bulk change',
+    ),
+  },
+  {
+    breaks: 'where trusts the values of another version',
+    file: 'src/domain/base/task-index.ts',
+    find: 'version !== undefined && index.version !== version',
+    replace: 'version === -1',
+    tests: of('simulation/reads/indexed-fields', 'is unindexed under another version, until that has run it'),
+  },
 ];

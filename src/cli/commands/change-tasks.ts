@@ -20,6 +20,7 @@ import { finishingText } from '../../domain/tasks/finishing-text.ts';
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
   readonly dryRun?: true;
+  readonly skipUnindexed?: true;
   readonly yes?: true;
   readonly force?: true;
   readonly cleanup?: true;
@@ -207,6 +208,10 @@ function addChange(
       '--dry-run',
       `only count the matching tasks${change === 'retry' ? '; with an id: list the steps that would be repeated' : ', and what they would lose'}`,
     )
+    .option(
+      '--skip-unindexed',
+      'with --where: go ahead although open tasks are unindexed, and leave those out',
+    )
     .option('--yes', 'do not ask for confirmation')
     .action(async (id: string | undefined, options: Options, command: Command) => {
       checkChoice(id, options);
@@ -242,7 +247,10 @@ async function changeMany(
     ...Object.fromEntries(filters.map((filter) => [filter, rest[filter]])),
   });
   const act = (how: BulkOptions): Promise<BulkResult> =>
-    fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force, cleanup, despiteHook }) });
+    fleet[`${change}Many`](selection, {
+      ...how,
+      ...given({ askAgain, now, force, cleanup, despiteHook, skipUnindexed: options.skipUnindexed }),
+    });
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (
     found.count === 0 &&
@@ -256,6 +264,9 @@ async function changeMany(
   }
   if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
   printWarnings(shared.isJson, found.warnings ?? []);
+  const { unindexed = 0 } = found;
+  if (unindexed > 0)
+    printWarnings(shared.isJson, [`--where cannot judge ${tasksOf(unindexed)} without a current index`]);
   const types = selection.type === undefined ? typesText(found) : '';
   if (found.expiredVotes !== undefined && askAgain === undefined)
     printWarnings(shared.isJson, [
@@ -276,7 +287,7 @@ async function changeMany(
     remark('nothing was changed');
     return;
   }
-  const done = found.count === 0 ? found : await act({ before: found.before });
+  const done = found.count + unindexed === 0 ? found : await act({ before: found.before });
   // Only a dry run counts the losses, and some of its tasks may have changed since.
   const loss = lossText(found, 'did', done.count < found.count ? 'up to ' : '');
   print(

@@ -24,8 +24,12 @@ import { integer, oneOf, text } from '../input/values.ts';
 import { mayMatchArchived } from '../../domain/archive/searches.ts';
 import { kebabCase } from '../../lib/snake-case.ts';
 import { isDiverged, previewText, remediesOf, statusText } from './task.ts';
+import { counted } from '../../lib/counted.ts';
+import { conditionTexts } from '../input/where-option.ts';
 
 interface Options extends TaskFilter {
+  readonly count?: true;
+  readonly by?: string;
   readonly newest?: true;
 }
 
@@ -68,6 +72,18 @@ const optionalColumns = [
     cell: ({ waiting }: TaskView): Cell => waiting?.unread,
   },
   {
+    title: 'index',
+    isFor: ({ index, indexError }: TaskView): boolean => (index ?? indexError) !== undefined,
+    cell: ({ index = {}, indexError }: TaskView): Cell =>
+      clipped(
+        indexError ??
+          Object.entries(index)
+            .map(([field, value]) => `${field}=${value}`)
+            .join(' '),
+        80,
+      ),
+  },
+  {
     title: 'version',
     isFor: ({ version }: TaskView): boolean => version !== undefined,
     cell: ({ attempt, version, startVersion, ranVersion }: TaskView): Cell =>
@@ -85,6 +101,8 @@ export function addTasks(program: Command): void {
     )
     .option('--sort <key>', `name, state or entered: ${SORT_HELP}`, oneOf('sort', taskSorts))
     .option('--archived', ARCHIVED_HELP)
+    .option('--count', 'only count the tasks')
+    .option('--by <field>', 'count the tasks with each value of this indexed field')
     .option('--newest', 'newest first (default: oldest first); reverses --sort')
     .option(
       '--cursor <cursor>',
@@ -109,6 +127,15 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
     skip,
     limit,
   }) as TaskFilter;
+  if (options.count === true || options.by !== undefined) {
+    const counts = await fleet.countTasks(filter, { by: options.by });
+    const rows = (counts.groups ?? []).map(({ value, count }) => [String(value), count]);
+    const summary = counted(counts.total, 'task') + unindexedText(counts);
+    print(counts, () =>
+      options.by === undefined ? summary : pageOf([options.by, 'tasks'], rows, { summary, next: null }),
+    );
+    return;
+  }
   const page = await searched(fleet, filter);
   if (page.total === 0) await warnOfUnknown(filter);
   const hasRuns = page.tasks.some(({ enteredAt }) => enteredAt !== undefined);
@@ -129,7 +156,7 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
     'result',
   ];
   print(page, () => {
-    const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
+    const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown${unindexedText(page)}`;
     const summary =
       page.archivedRuns === undefined
         ? `${shown}; all tasks: ${countsOf(page.byStatus)}`
@@ -150,13 +177,19 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
   });
 }
 
+function unindexedText({ unindexed = 0 }: Pick<TaskPage, 'unindexed'>): string {
+  return unindexed === 0 ? '' : `; ${unindexed} left out as unindexed (--unindexed)`;
+}
+
 /** The same search in the archive, if memory has no match and the archive may have one. */
 function archiveOffer({ total, archivedRuns }: TaskPage, filter: TaskFilter, fleet: string): Printable[] {
   if (total !== 0 || archivedRuns === undefined || filter.archived === true || !mayMatchArchived(filter))
     return [];
   const flags = (['status', ...taskFilterNames] as const).flatMap((name) => {
-    const value = filter[name];
-    return value === undefined ? [] : `--${kebabCase(name)} ${shellQuoted(String(value))}`;
+    const values = name === 'where' ? conditionTexts(filter.where ?? {}) : [filter[name] ?? []].flat();
+    return values.map(
+      (value) => `--${kebabCase(name)}${value === true ? '' : ` ${shellQuoted(String(value))}`}`,
+    );
   });
   const command = [withFleetOption('conclave tasks --archived', fleet), ...flags].join(' ');
   return [`nothing in memory matches, but the archive may have it: ${command}`];
@@ -170,7 +203,12 @@ async function searched(fleet: Connected['fleet'], filter: TaskFilter): Promise<
   while (page.total === null && page.next !== null && page.tasks.length < limit && requestsLeft > 0) {
     requestsLeft -= 1;
     const more = await fleet.tasks({ ...rest, cursor: page.next, limit: limit - page.tasks.length });
-    page = { ...more, tasks: [...page.tasks, ...more.tasks] };
+    // A page of the archive counts only the runs that it has passed.
+    const unindexed =
+      filter.archived === true && more.unindexed !== undefined
+        ? more.unindexed + (page.unindexed ?? 0)
+        : more.unindexed;
+    page = { ...more, ...given({ unindexed }), tasks: [...page.tasks, ...more.tasks] };
   }
   const isWhole = page.next === null && filter.cursor === undefined && (filter.skip ?? 0) === 0;
   return isWhole && filter.archived !== true ? { ...page, total: page.total ?? page.tasks.length } : page;

@@ -4,30 +4,34 @@ import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domai
 import { kebabCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
-import { invalidField } from '../../domain/base/errors.ts';
+import { addCondition } from './where-option.ts';
 import { integer, name, text, withDate, type Parser } from './values.ts';
+
+const WHERE_HELP = `of --type whose indexed field matches, such as model=X, 'firmware<2' or 'site=["a","b"]'; repeatable`;
 
 /** Adds a flag for each filter, and returns the command. */
 export function withTaskFilters(command: Command): Command {
   mapTaskFilters(({ value, placeholder, help }, filter) => {
     const flag = kebabCase(filter);
     if (value === 'flag') return command.option(`--${flag}`, `tasks ${help}`);
-    return command.option(
-      `--${flag} <${placeholder}>`,
-      `tasks ${help}`,
-      filter === 'tag' ? oneTag : parserOf(filter, value),
-    );
+    const syntax = `--${flag} <${placeholder}>`;
+    if (value === 'where') return command.option(syntax, `tasks ${WHERE_HELP}`, addCondition);
+    if (value === 'texts')
+      return command.option(syntax, `tasks ${help}`, collecting(parserOf(filter, 'text')));
+    return command.option(syntax, `tasks ${help}`, parserOf(filter, value));
   });
   return command;
 }
 
-/** `submit` takes `--tag` several times. If the last one won here, a bulk change would select more than was meant. */
-function oneTag(given: string, earlier: unknown): string | number {
-  if (earlier !== undefined) throw invalidField('tag', 'can be given only once in a filter');
-  return parserOf('tag', 'text')(given);
+/** A single value stays a text, which a leader of the previous release takes too. */
+function collecting(parse: Parser<string | number>): (given: string, earlier: unknown) => unknown {
+  return (given, earlier) => (earlier === undefined ? parse(given) : [earlier, parse(given)].flat());
 }
 
-function parserOf(filter: string, kind: Exclude<TaskFilterRow['value'], 'flag'>): Parser<string | number> {
+function parserOf(
+  filter: string,
+  kind: Exclude<TaskFilterRow['value'], 'flag' | 'texts' | 'where'>,
+): Parser<string | number> {
   if (kind === 'version') return integer(filter, { min: 1 });
   if (kind === 'text') return text(filter, { min: 1, max: FILTER_TEXT_MAX });
   if (kind !== 'time') return name(filter, kind);

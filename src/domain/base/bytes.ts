@@ -170,6 +170,7 @@ type WorkflowMeasure = { readonly counted: number } & {
       | 'successor'
       | 'divergence'
       | 'stateLeads'
+      | 'index'
   ]?: unknown;
 };
 
@@ -191,6 +192,7 @@ export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure 
     successor,
     divergence,
     stateLeads: durable.stateLeads,
+    index: durable.index,
   };
 }
 
@@ -204,6 +206,7 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     growthOf(before.states, durable.states) +
     growthOf(before.visited, durable.visited) +
     growthOf(before.stateLeads, durable.stateLeads) +
+    growthOf(before.index, durable.index) +
     rareGrowth(before, durable)
   );
 }

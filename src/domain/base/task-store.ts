@@ -5,6 +5,7 @@
 import type { Sample } from '../../lib/json-difference.ts';
 import type { TaskId } from './ids.ts';
 import type { taskStatuses } from './statuses.ts';
+import type { TaskIndex } from './task-index.ts';
 
 type TaskStatus = (typeof taskStatuses)[number];
 
@@ -71,6 +72,7 @@ export interface TaskShape extends Traits {
 /** What filters read of the few compressed tasks that have it. */
 export interface TaskColumns {
   readonly stateLeads?: readonly number[];
+  readonly index?: TaskIndex;
 }
 
 export class CompressedTask {

@@ -16,6 +16,8 @@ import { recordedStepsOf } from '../workflows/current-steps.ts';
 import { currentErrorsOf } from '../workflows/failing-steps.ts';
 import { selectsStep } from '../workflows/step-names.ts';
 import { normalizePerson } from '../../lib/parse/name.ts';
+import { indexOf, isIndexed, type IndexNeed } from '../base/task-index.ts';
+import { matchesWhere, type ResolvedWhere } from './where.ts';
 
 /** Selects the tasks that match every given field. */
 export interface TaskChoice {
@@ -49,12 +51,12 @@ export interface TaskChoice {
   readonly submitter?: string | undefined;
   /** The task's name. */
   readonly name?: string | undefined;
-  /** One of the task's tags, its own or inherited. The whole tag must be equal, also in letter case. */
-  readonly tag?: string | undefined;
+  /** One of the task's tags, its own or inherited, or a list that it has all of. The whole tag must be equal, also in letter case. */
+  readonly tag?: string | readonly string[] | undefined;
   /** Id of the task whose children are meant. */
   readonly parent?: string | undefined;
-  /** A state that the task's statechart is in, as a dotted path. It also matches the states inside it. */
-  readonly state?: string | undefined;
+  /** A state that the task's statechart is in, as a dotted path, or a list that it is in all of. It also matches the states inside it. */
+  readonly state?: string | readonly string[] | undefined;
   /** A step that the workflow waits at, is running, or has failed at. `item-#` matches `item-17` and every other number or id. */
   readonly step?: string | undefined;
   /** The task's `version`: the highest that has run it, or that it asks for. */
@@ -72,6 +74,10 @@ export interface TaskChoice {
   readonly unread?: true | undefined;
   /** The run was cancelled, and has left steps undone. With this filter, a forced bulk cancellation dismisses these runs. */
   readonly unfinished?: true | undefined;
+  /** Conditions on the fields of the type's `index`, such as `{ model: 'X', firmware: { lt: 2 } }`. It needs `type`. */
+  readonly where?: Readonly<Record<string, unknown>> | undefined;
+  /** The task lacks a field of its type's `index`, or another version has computed it. It needs `type`. */
+  readonly unindexed?: true | undefined;
 }
 
 export type TaskFilterName = keyof TaskChoice;
@@ -86,13 +92,18 @@ interface Times extends TimeRange {
   readonly enteredBefore?: number | undefined;
 }
 
-/** A choice after `withTimes`. */
-export type Resolved<Choice> = Omit<Choice, keyof Times> & Times;
+interface IndexFilters {
+  readonly where?: ResolvedWhere | undefined;
+  readonly unindexed?: IndexNeed | undefined;
+}
+
+/** A choice with ledger times, and with what the fleet knows of its type's index. */
+export type Resolved<Choice> = Omit<Choice, keyof Times | keyof IndexFilters> & Times & IndexFilters;
 export type ResolvedChoice = Resolved<TaskChoice>;
 
 export interface TaskFilterRow {
-  /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. `flag`: only `true`. */
-  readonly value: 'id' | 'type' | 'text' | 'time' | 'version' | 'flag';
+  /** `id` and `type`: a name of that kind. `text`: 1 to `FILTER_TEXT_MAX` characters. `time`: see `parseTimeBound`. `flag`: only `true`. `texts`: a text or a list. */
+  readonly value: 'id' | 'type' | 'text' | 'texts' | 'time' | 'version' | 'flag' | 'where';
   /** The value's name in the command's help. */
   readonly placeholder: string;
   /** Completes "tasks …". */
@@ -112,6 +123,8 @@ type Rows = {
 };
 
 export const FILTER_TEXT_MAX = 255;
+/** The most states or tags in one filter. */
+export const FILTER_TEXTS_MAX = 16;
 
 /** What a list can be sorted by, instead of the time of submission. */
 export const taskSorts = ['name', 'state', 'entered'] as const;
@@ -218,11 +231,11 @@ const taskFilters: Rows = {
     matches: ({ spec }, name) => spec.options?.name === name,
   },
   tag: {
-    value: 'text',
+    value: 'texts',
     placeholder: 'tag',
-    help: 'with this tag, their own or inherited',
+    help: 'with this tag, their own or inherited; of several, with all',
     isSearch: true,
-    matches: (task, tag) => tagsOf(task).includes(normalTag(tag)),
+    matches: (task, tags) => listOf(tags).every((tag) => tagsOf(task).includes(normalTag(tag))),
   },
   parent: {
     value: 'id',
@@ -231,10 +244,10 @@ const taskFilters: Rows = {
     matches: ({ spec }, id) => spec.parent?.id === id,
   },
   state: {
-    value: 'text',
+    value: 'texts',
     placeholder: 'path',
-    help: 'whose statechart is in this state, or in one inside it',
-    matches: ({ durable }, path) => isInState(durable?.states ?? [], path),
+    help: 'whose statechart is in this state, or in one inside it; of several, in all',
+    matches: ({ durable }, paths) => isInStates(durable?.states ?? [], paths),
   },
   step: {
     value: 'text',
@@ -281,11 +294,35 @@ const taskFilters: Rows = {
     help: 'that were cancelled, and have left steps undone',
     matches: ({ unfinished }) => unfinished !== undefined,
   },
+  where: {
+    value: 'where',
+    placeholder: 'condition',
+    help: 'of the given type whose indexed fields match; each has a value, or in, lt, lte, gt or gte',
+    isSearch: true,
+    matches: (task, where) => matchesWhere(indexOf(task), where),
+  },
+  unindexed: {
+    value: 'flag',
+    placeholder: '',
+    help: 'of the given type that lack a current value of an indexed field',
+    matches: (task, need) => !isIndexed(indexOf(task), need),
+  },
 };
 
 /** The values of a filter, all of which must match. */
 export function listOf(value: string | readonly string[] | undefined): readonly string[] {
   return typeof value === 'string' ? [value] : (value ?? []);
+}
+
+export function isInStates(states: readonly string[], paths: TaskChoice['state']): boolean {
+  return typeof paths === 'string'
+    ? isInState(states, paths)
+    : listOf(paths).every((path) => isInState(states, path));
+}
+
+/** The filter for the tasks that `where` cannot judge, and that match the rest. Null without `where`. */
+export function unindexedFor<Choice extends ResolvedChoice>(choice: Choice): Choice | null {
+  return choice.where === undefined ? null : { ...choice, where: undefined, unindexed: choice.where };
 }
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
@@ -315,7 +352,10 @@ export function mapTaskFilters<T>(
 }
 
 /** Converts the times to ledger time, which `now` is too. Throws `INVALID`. */
-export function withTimes<Choice extends TaskChoice>(choice: Choice, now: number): Resolved<Choice> {
+export function withTimes<Choice extends Pick<TaskChoice, keyof Times>>(
+  choice: Choice,
+  now: number,
+): Omit<Choice, keyof Times> & Times {
   const timeOf = (name: keyof Times): number | undefined => {
     const value = choice[name];
     return typeof value === 'string' ? parsedOrThrow(name, parseTimeBound(value, Math.round(now))) : value;

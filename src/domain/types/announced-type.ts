@@ -43,6 +43,8 @@ export interface AnnouncedType {
   readonly keepsResults?: true;
   /** The names of an actor's methods. */
   readonly methods?: readonly string[];
+  /** The names of its indexed fields. */
+  readonly index?: readonly string[];
   readonly schemas?: TypeSchemas;
   /** It has schemas, which exceeded a limit. */
   readonly areSchemasLeftOut?: true;
@@ -82,6 +84,7 @@ export const typeFields: { readonly [Name in keyof Required<AnnouncedType>]: Fie
     cleanupMs: { value: 'duration', help: 'how long a cancelled run may clean up, in milliseconds' },
     keepsResults: { value: 'flag', help: 'work that finishes despite a cancellation is completed' },
     methods: { value: 'texts', help: "the names of an actor's methods" },
+    index: { value: 'texts', help: 'the names of its indexed fields' },
     schemas: { value: 'schemas', help: 'JSON Schemas of its values, as they are sent' },
     areSchemasLeftOut: { value: 'flag', help: 'it has schemas, which exceeded a limit' },
   };

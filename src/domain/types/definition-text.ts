@@ -23,6 +23,7 @@ export function definitionFacts(type: ListedDefinition): (readonly [string, read
     'failure hook': type.hasFailureHook && 'declared',
     cleanup: type.cleanupMs === undefined ? undefined : `up to ${fullDuration(type.cleanupMs)}`,
     methods: methods?.join(', '),
+    index: type.index?.join(', '),
     schemas: type.areSchemasLeftOut && 'left out, since they exceed a size limit',
   };
   return Object.entries(facts).flatMap(([name, value]) =>

@@ -147,6 +147,7 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
       durable.enteredAt = state.at;
     }
     durable.states = states;
+    if (event.index !== undefined) durable.index = event.index ?? undefined;
     if (event.isActor === true) durable.isActor = true;
     if (event.endsCall === true) endCall(state, durable);
     if (event.call !== undefined) beginCall(state, durable, event.call);

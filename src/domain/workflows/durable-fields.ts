@@ -53,4 +53,5 @@ export const durableFields = {
   stateLeads: { stored: 'added', successor: 'drop', fresh: 'drop' },
   pendingUndos: { stored: 'added', successor: 'drop', fresh: 'drop' },
   isUndone: { stored: 'added', successor: 'drop', fresh: 'drop' },
+  index: { stored: 'added', successor: 'drop', fresh: 'drop' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

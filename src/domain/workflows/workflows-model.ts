@@ -14,6 +14,7 @@ import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 import type { Attachments, CallSeed } from '../base/message-fields.ts';
 import type { OpenWait } from './waits.ts';
+import type { TaskIndex } from '../base/task-index.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -227,6 +228,8 @@ export interface WorkflowEvents {
     readonly keepsFailures?: true;
     readonly note?: string;
     readonly states?: readonly string[];
+    /** Only if it changes. Null removes it. */
+    readonly index?: TaskIndex | null;
     readonly moves?: readonly InstanceMove[];
     /** The attempt has fetched the messages up to this number, so they count as shown. */
     readonly shown?: number;

@@ -50,6 +50,12 @@ const changed = {
       description:
         'those of them that are instances which have begun a promise and have no cancelEvent; force includes them',
     },
+    unindexed: {
+      type: 'integer',
+      minimum: 0,
+      description:
+        'only with where: tasks that match the rest of the filter, and are left out because they are unindexed',
+    },
     skipped_hooks: {
       type: 'integer',
       minimum: 1,

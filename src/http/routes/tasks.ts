@@ -204,12 +204,22 @@ export function addExplanation(app: FastifyInstance, { reads, queries: fleet }: 
   });
 }
 
-function pageBody({ tasks, total, next, byStatus, byType, archivedRuns }: TasksPage): object {
+function pageBody({
+  tasks,
+  total,
+  next,
+  byStatus,
+  byType,
+  archivedRuns,
+  unindexed,
+  groups,
+}: TasksPage): object {
   const items = tasks.map((task) => shapes.task.outward(task));
   return {
     items,
     total,
     next_cursor: next,
+    ...given({ unindexed, groups }),
     statistics: { by_status: byStatus, by_type: byType, ...given({ archived_runs: archivedRuns }) },
   };
 }

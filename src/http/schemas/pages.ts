@@ -42,6 +42,7 @@ const paging = {
 const timeText = { type: 'string', minLength: 1, maxLength: FILTER_TEXT_MAX };
 const taskFilters = {
   ...taskFilterDescriptions,
+  where: says(`${taskFilterDescriptions.where.description}; as JSON`),
   since: { ...taskFilterDescriptions.since, schema: timeText },
   until: { ...taskFilterDescriptions.until, schema: timeText },
   enteredBefore: { ...taskFilterDescriptions.enteredBefore, schema: timeText },
@@ -60,6 +61,8 @@ export const queries = {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),
     sort: says(SORT_HELP),
+    count: says('list no task, and count the matches exactly; not with search, error, sort or archived'),
+    by: says('with count: also count the tasks with each value of this indexed field'),
     archived: says(
       `${ARCHIVED_HELP}; not with sort, at or time; needs a leader, and a page before the last may be short or empty`,
     ),
@@ -149,15 +152,17 @@ export const queries = {
   }),
 };
 
-const { total, next, byStatus, byType, archivedRuns } = TasksPageSchema.properties;
+const { total, next, byStatus, byType, archivedRuns, unindexed, groups } = TasksPageSchema.properties;
+
+const tasksPage = pageOf(
+  ref('Task'),
+  { total, next },
+  { by_status: byStatus, by_type: byType },
+  { archived_runs: archivedRuns },
+);
 
 export const pages = {
-  tasks: pageOf(
-    ref('Task'),
-    { total, next },
-    { by_status: byStatus, by_type: byType },
-    { archived_runs: archivedRuns },
-  ),
+  tasks: { ...tasksPage, properties: { ...tasksPage.properties, unindexed, groups } as never },
   proposals: pageOf(
     ref('Proposal'),
     ProposalsPageSchema.properties,

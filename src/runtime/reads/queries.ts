@@ -71,12 +71,13 @@ import { methodSummaries } from './statistics/method-summaries.ts';
 import { stepSummaries } from './statistics/step-summaries.ts';
 import { versionSummaries } from './statistics/version-summaries.ts';
 import { StorageSurvey } from './storage/storage-survey.ts';
-import type { ListedRun } from './archive/archive-page.ts';
-import type { Found } from './paging/page.ts';
+import type { FoundRuns } from './archive/archive-page.ts';
 import { withDefinitions } from './views/type-definitions.ts';
 import type { SettingsView } from '../../wire/messages/settings.ts';
 import { settingsView } from './views/settings-view.ts';
 import { withEmptySeats } from './views/panel-view.ts';
+import type { Resolved, TaskChoice } from '../../domain/tasks/filters.ts';
+import { resolveFilter } from './indexes/resolve-filter.ts';
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -209,8 +210,13 @@ export class Queries {
     return tasksPage(this.#catalogNow(), { source: this.#source, cold: this.cold }, query, cut);
   }
 
+  /** Throws `INVALID` or `CONFLICT`. */
+  resolve<Choice extends TaskChoice>(choice: Choice): Resolved<Choice> {
+    return resolveFilter(this.#catalogNow(), choice, this.#source.ledgerNow());
+  }
+
   /** Shows what `searchArchive` has found. */
-  archivePage(found: Found<ListedRun>, options: ArchivePageOptions): TasksPage {
+  archivePage(found: FoundRuns, options: ArchivePageOptions): TasksPage {
     return archivePage({ source: this.#source, cold: this.cold }, found, options);
   }
 

@@ -11,6 +11,7 @@ import { definitionKey } from './keys.ts';
 import { defaultOptionsOf } from './options.ts';
 import type { TypeKind } from '../../domain/types/announced-type.ts';
 import { VERSION } from '../version.ts';
+import type { IndexFunctions } from './indexing.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
@@ -67,6 +68,8 @@ export interface Definition extends Omit<StepRules, 'keyPrefix'> {
   readonly migrate?: PayloadFunctions['migrate'] | undefined;
   readonly defaults?: TaskDefaults | PayloadFunctions['defaults'] | undefined;
   readonly approval?: TaskApproval | PayloadFunctions['approval'] | undefined;
+  /** For a workflow. The drivers of actors and machines have their own. */
+  readonly index?: IndexFunctions<never> | undefined;
   /** As `optionsOf` has returned them. */
   readonly options?: object;
   /** For an actor: the schema of each method's argument, or null if it has none. */

@@ -18,6 +18,7 @@ import type { TypeKind, AnnouncedType } from '../../domain/types/announced-type.
 import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';
 import type { OptionName } from '../../domain/tasks/options.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import { indexCheck } from './indexing.ts';
 
 type DefinedKind = Exclude<TypeKind, 'handler'>;
 type Options = Readonly<Record<string, unknown>>;
@@ -169,6 +170,11 @@ const rows = {
   },
   errors: { kinds: withTasks, check: classesCheck },
   events: { kinds: ['actor', 'machine'], check: schema },
+  index: {
+    kinds: [...withSteps, 'machine'],
+    check: indexCheck,
+    announced: ['index', (value: object) => Object.keys(value)],
+  },
 
   // `defineActor` checks these three together.
   state: { kinds: ['actor'] },

@@ -22,6 +22,7 @@ import { copyOfPlain } from '../../wire/encoding/plain.ts';
 import type { TaskDefaults } from '../tasks/task.ts';
 import { markIfListed } from '../../values/errors/answers.ts';
 import { mixedReleasesText, refuseUnnamedAgent, UNNAMED_RELEASE } from './releases.ts';
+import { indexWorkflow } from './workflow-index.ts';
 
 /** `run` is the driver of the definition's kind. */
 export function bind(
@@ -160,6 +161,7 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
     let handed = context;
     if (definition.kind === 'task') handed = access.steps?.followPlain?.(definition, context) ?? context;
     else access.steps?.follow?.(definition, context);
+    if (definition.index !== undefined) indexWorkflow(definition.index, payload, handed);
     let returned: unknown;
     try {
       const steps = definition.kind === 'workflow' ? access.steps : undefined;

@@ -16,6 +16,7 @@ import { definitionKey } from './keys.ts';
 import { optionsOf } from './options.ts';
 import { bind, taskDriver } from './run-attempt.ts';
 import type { TaskType, TaskTypeOptions, WorkflowType, WorkflowTypeOptions } from './types.ts';
+import type { IndexFields } from './indexing.ts';
 
 /**
  * Defines a task type that submitters and handlers share. `type` is a name like `email.send`. Schemas may come from any Standard
@@ -60,9 +61,10 @@ export function defineWorkflow<
   Message = MessageInput,
   Answers = unknown,
   Values extends ValuesOption = 'exact',
+  Fields extends IndexFields = IndexFields,
 >(
   type: string,
-  options: WorkflowTypeOptions<PayloadInput, Payload, ResultInput, Result> &
+  options: WorkflowTypeOptions<PayloadInput, Payload, ResultInput, Result, Fields> &
     InferredOptions<MessageInput, Message, Answers, Values> = {},
 ): WorkflowType<{
   payloadInput: PayloadInput;
@@ -73,6 +75,7 @@ export function defineWorkflow<
   message: Message;
   answers: Answers;
   values: Values;
+  index: Fields;
 }> {
   const all = optionsOf<'workflow', WorkflowTypeOptions>('workflow', type, options as WorkflowTypeOptions);
   return taskTypeOf('workflow', type, all) as never;

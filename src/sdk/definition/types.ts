@@ -13,6 +13,7 @@ import type { TaskApproval, TaskDefaults, TaskInput, TaskOptions } from '../task
 import type { TaskHandler } from './binding.ts';
 import type { PayloadFunctions } from './definition.ts';
 import type { definitionKey } from './keys.ts';
+import type { IndexedType, IndexFields, IndexFunctions } from './indexing.ts';
 
 /** The options of `defineTask`. */
 export interface TaskTypeOptions<
@@ -66,7 +67,10 @@ export interface WorkflowTypeOptions<
   Payload = PayloadInput,
   ResultInput = unknown,
   Result = ResultInput,
+  Fields = IndexFields,
 > extends TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
+  /** Up to eight fields by which `where` finds runs. Each function gets the payload, and the handler's `index` changes a field. Default none. */
+  readonly index?: IndexFunctions<Payload, Fields> | undefined;
   /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
   readonly messages?: StandardSchema | undefined;
   /** Schemas of its replies, by the `type` of the request. They type and validate `reply` and `request`. Default: any value, typed `unknown`. */
@@ -150,23 +154,37 @@ export interface WorkflowTypes {
   readonly message: unknown;
   readonly answers: unknown;
   readonly values: ValuesOption;
+  readonly index?: unknown;
 }
 
+/** What the handler of a workflow with an `index` has besides. */
+export interface Indexing<Fields> {
+  /** Changes indexed fields, which are stored with the run's next step, wait or result. Throws `INVALID` for an unknown field, or inside a step. */
+  readonly index: (fields: Partial<Fields>) => void;
+}
+
+type FieldsOf<Index> = unknown extends Index ? IndexFields : Index;
+
 /** A type of workflows, as returned by `defineWorkflow`. */
-export interface WorkflowType<Types extends WorkflowTypes = WorkflowTypes> extends TaskType<
-  Types['payloadInput'],
-  Types['payload'],
-  Types['resultInput'],
-  Types['result'],
-  Types['messageInput'],
-  Types['message'],
-  Types['answers']
-> {
+export interface WorkflowType<Types extends WorkflowTypes = WorkflowTypes>
+  extends
+    TaskType<
+      Types['payloadInput'],
+      Types['payload'],
+      Types['resultInput'],
+      Types['result'],
+      Types['messageInput'],
+      Types['message'],
+      Types['answers']
+    >,
+    IndexedType<FieldsOf<Types['index']>> {
   /** Like that of `TaskType`, with steps and waits. A payload that does not match makes a run that has begun diverge. */
   handle(
     run: Run<
       Types['payload'],
-      StepFor<Types['values']> & TaskContext<Types['message'], Types['payloadInput'], Types['answers']>,
+      StepFor<Types['values']> &
+        TaskContext<Types['message'], Types['payloadInput'], Types['answers']> &
+        (string extends keyof FieldsOf<Types['index']> ? unknown : Indexing<Types['index']>),
       Types['resultInput']
     >,
     options?: HandleOptions,

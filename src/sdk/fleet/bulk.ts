@@ -24,6 +24,8 @@ export interface BulkOptions {
   readonly dryRun?: boolean | undefined;
   /** The `before` returned by a dry run. Tasks that changed after that run are skipped. Default: now. */
   readonly before?: number | undefined;
+  /** With `where`: leaves out the unindexed tasks. Default: the change is refused with `CONFLICT` while one of them is open. */
+  readonly skipUnindexed?: boolean | undefined;
   /**
    * Cancels without cleanups or last tries. Includes actors, and discards their state, if the selection has `ids`, `type`, `name`, `tag`,
    * `group` or `all`. Default false.
@@ -52,6 +54,8 @@ export interface BulkResult {
   readonly before: number;
   /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and those that the next fields count. Absent if there are none. */
   readonly skipped?: number;
+  /** Only with `where`: number of tasks that match the rest of the filter, and were left out because they are unindexed. */
+  readonly unindexed?: number;
   /** Number of actors that keep their state and calls: see the option `force`. Absent if there are none. */
   readonly skippedActors?: number;
   /** Number of instances that a cancellation without `force` leaves out, because they have begun a promise and have no `cancelEvent`. Absent if there are none. */
@@ -145,7 +149,7 @@ export async function inSteps(
         withUnread,
         types,
       }),
-      ...given({ skippedAfterHook: answer.skippedAfterHook }),
+      ...given({ skippedAfterHook: answer.skippedAfterHook, unindexed: answer.unindexed }),
       ...(lastTries > 0 && { lastTries }),
       ...(warnings.length > 0 && { warnings }),
     };

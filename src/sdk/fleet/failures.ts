@@ -5,6 +5,7 @@ import type { TypesView } from '../../wire/views/task-types.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
 import { readSlowly } from './slow-reads.ts';
+import { sentFilter } from '../definition/typed-filter.ts';
 
 /** Selects the failed tasks and the rejected calls to group. */
 export interface FailureFilter extends TaskChoice {
@@ -21,9 +22,9 @@ export interface TypeFilter {
   readonly limit?: number | undefined;
 }
 
-export async function listFailures(session: FleetSession, filter: FailureFilter): Promise<FailuresView> {
+export async function listFailures(session: FleetSession, filter: object): Promise<FailuresView> {
   checkObject(filter, 'filter');
-  return await readSlowly(session, 'failures', filter);
+  return await readSlowly(session, 'failures', sentFilter<FailureFilter>(filter));
 }
 
 export async function listTypes({ caller }: FleetSession, filter: TypeFilter): Promise<TypesView> {

@@ -21,6 +21,7 @@ import {
   type ResultOptions,
   type RetryOptions,
   type SendOptions,
+  type TaskCount,
   type TaskFilter,
   type TaskHandle,
   type TaskOutcome,
@@ -43,6 +44,8 @@ import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 import { checkSent, isExact, markedMessageFor } from '../../values/codec.ts';
 import { checkedOutcomeOf, outcomeOf, versionFieldsOf } from '../definition/typed-tasks.ts';
 import type { TaskType } from '../definition/types.ts';
+import { sentFilter } from '../definition/typed-filter.ts';
+import { given } from '../../domain/base/fields.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -113,9 +116,20 @@ export function signalIn(options: ResultOptions | undefined): AbortSignal | unde
   return options.signal;
 }
 
-export async function listTasks(session: FleetSession, filter: TaskFilter): Promise<TaskPage> {
+export async function listTasks(session: FleetSession, filter: object): Promise<TaskPage> {
   checkObject(filter, 'filter');
-  return await readFiltered(session, 'tasks', filter);
+  return await readFiltered(session, 'tasks', sentFilter<TaskFilter>(filter));
+}
+
+export async function countTasks(
+  session: FleetSession,
+  filter: object,
+  options: { readonly by?: string | undefined },
+): Promise<TaskCount> {
+  checkObject(filter, 'filter');
+  checkNames(options, { by: true });
+  const { total, unindexed, groups } = await listTasks(session, { ...filter, ...options, count: true });
+  return { total: total ?? 0, ...given({ unindexed, groups }) };
 }
 
 export async function cancelTask(
@@ -258,13 +272,13 @@ export async function checkedMessage(
   return { ...outbound, message };
 }
 
-export function changeTasks(
+export async function changeTasks(
   session: FleetSession,
   change: BulkChange,
-  tasks: TaskSelection,
+  tasks: object,
   options: BulkCancelOptions & BulkRetryOptions,
 ): Promise<BulkResult> {
-  return inSteps(
+  return await inSteps(
     ({ operation, body }) => {
       const request = { ...body, key: session.random.id() };
       return body.dryRun === true
@@ -272,7 +286,7 @@ export function changeTasks(
         : session.caller.call(operation, request);
     },
     change,
-    tasks,
+    sentFilter<TaskSelection>(tasks),
     options,
   );
 }

@@ -60,6 +60,13 @@ export interface TaskFilter extends TaskChoice, PageFilter {
    */
   readonly archived?: boolean | undefined;
 }
+
+/** Selects the tasks to count. */
+export type CountFilter = Omit<TaskChoice, 'search' | 'error'> & Pick<TaskFilter, 'status'>;
+
+/** The number of matching tasks. `unindexed` and `groups` are those of a `TaskPage`. */
+export type TaskCount = { readonly total: number } & Pick<TasksPage, 'unindexed' | 'groups'>;
+
 /** A page of tasks, with overall counts. */
 export type TaskPage = TasksPage;
 

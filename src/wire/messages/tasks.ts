@@ -1,6 +1,12 @@
 /** Schemas for listing, awaiting and changing tasks that have been submitted. */
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
-import { FILTER_TEXT_MAX, mapTaskFilters, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
+import {
+  FILTER_TEXT_MAX,
+  FILTER_TEXTS_MAX,
+  mapTaskFilters,
+  TASK_CURSOR_MAX,
+  taskSorts,
+} from '../../domain/tasks/filters.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { Closed } from '../views/views.ts';
@@ -18,9 +24,13 @@ import {
   TypeName,
   Version,
 } from './fields.ts';
+import { IndexFieldSchema } from './task-index.ts';
 
 const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });
 const TimeBound = Type.Optional(Type.Union([FilterText, Type.Number({ minimum: 0 })]));
+const FilterTexts = Type.Optional(
+  Type.Union([FilterText, Type.Array(FilterText, { minItems: 1, maxItems: FILTER_TEXTS_MAX })]),
+);
 /** The fields of `TaskChoice`. */
 export const taskChoice = {
   ...mapTaskFilters(({ value }) =>
@@ -34,6 +44,11 @@ export const taskChoice = {
   diverged: Type.Optional(Type.Literal(true)),
   unread: Type.Optional(Type.Literal(true)),
   unfinished: Type.Optional(Type.Literal(true)),
+  unindexed: Type.Optional(Type.Literal(true)),
+  tag: FilterTexts,
+  state: FilterTexts,
+  /** `conditionsOf` checks the values. */
+  where: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
 };
 /** Fields that select tasks. */
 const taskFilter = {
@@ -50,6 +65,11 @@ const bulkFields = {
   dryRun: Type.Optional(Type.Boolean()),
   /** Tasks changed after this ledger sequence are skipped. */
   before: Type.Optional(Count),
+  skipUnindexed: Type.Optional(
+    Type.Boolean({
+      description: 'with where: go ahead although open tasks are unindexed, and leave those out',
+    }),
+  ),
   key,
 };
 const cleanup = Type.Optional(
@@ -177,6 +197,10 @@ export const TasksSchema = Closed({
   status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
   sort: Type.Optional(Type.Enum([...taskSorts])),
   archived: Type.Optional(Type.Boolean()),
+  /** Lists no task, and has an exact total. */
+  count: Type.Optional(Type.Boolean()),
+  /** With `count`: also counts the tasks for each value of this indexed field. */
+  by: Type.Optional(IndexFieldSchema),
   order,
   preview,
   ...page,

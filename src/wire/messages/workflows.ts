@@ -41,6 +41,7 @@ import { SourceAdvanceSchema } from './source-work.ts';
 import type { CopiedOn } from '../../domain/base/message-fields.ts';
 import { submitter } from './submitter.ts';
 import { waitKinds } from '../../domain/workflows/waits.ts';
+import { TaskIndexSchema } from './task-index.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
@@ -354,6 +355,8 @@ export const ChangesSchema = Closed({
   unlistedWaits: Type.Optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })),
   /** The active leaf states of a statechart, as dotted paths. */
   states: Type.Optional(States),
+  /** All indexed fields, for the state that these changes leave. A changed state without it removes them. Only in ledger format 11 or later. */
+  index: Type.Optional(TaskIndexSchema),
   /** For the history of a statechart's instance, oldest first. */
   moves: Type.Optional(Type.Array(MoveSchema)),
   /** The calls in `read` that an actor has ended, for the fleet's counts. */

@@ -112,6 +112,11 @@ export const FailuresViewSchema = Described(
       }),
     ),
     unlisted: Count('how many of `total` are in groups that are not listed'),
+    unindexed: Type.Optional(
+      Count(
+        'only with `where`: the tasks of any status that match the rest of the filter, and are unindexed',
+      ),
+    ),
     isComplete: Flag('false if the search reached its limit, so that older failures are not counted'),
     since: Nullable(Type.Number(), 'the filter `since` as a time'),
     until: Nullable(Type.Number(), 'the filter `until` as a time'),

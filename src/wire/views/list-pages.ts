@@ -13,11 +13,14 @@ import {
   TaskViewSchema,
   type Shown,
 } from './views.ts';
+import { IndexValueSchema } from '../messages/task-index.ts';
 
 const next = Nullable(
   Type.String(),
   'pass as `cursor`, with the same filter, for the next page; null on the last page',
 );
+
+export const COUNT_GROUPS_MAX = 1_000;
 
 export const TasksPageSchema = Described('a page of tasks', {
   tasks: Type.Array(TaskViewSchema, described('tasks on this page, in the requested order')),
@@ -26,6 +29,17 @@ export const TasksPageSchema = Described('a page of tasks', {
     'number of matching tasks; null if a text search had too many tasks to count, and in a list of the archive',
   ),
   next,
+  unindexed: Type.Optional(
+    Count(
+      'only with `where` or `by`: the tasks that match the rest of the filter, and are left out because they lack a current value of a field; in the archive, those that this page has passed',
+    ),
+  ),
+  groups: Type.Optional(
+    Type.Array(
+      Type.Object({ value: IndexValueSchema, count: Count('number of tasks with this value') }),
+      described('only with `by`: the 1,000 most frequent values, the most frequent first'),
+    ),
+  ),
   byStatus: CountsOf(taskStatuses, 'all tasks in memory by status, ignoring the filter'),
   byType: Counts('all tasks in memory by type, ignoring the filter'),
   archivedRuns: Type.Optional(

@@ -43,6 +43,7 @@ const findingFields = {
       cause: Type.Optional(Text('id of a group of failures')),
       diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
       unfinished: Type.Optional(Text('true, if only unfinished runs are meant')),
+      unindexed: Type.Optional(Text('true, if only unindexed tasks are meant')),
       sort: Type.Optional(Text('the order of the list')),
       since: Type.Optional(Text('how far back it looks')),
     }),

@@ -16,6 +16,7 @@ import {
 import { withViewedOptions } from '../messages/task-options.ts';
 import { slotPools } from '../../domain/base/slots.ts';
 import { submitter } from '../messages/submitter.ts';
+import { IndexValueSchema } from '../messages/task-index.ts';
 
 /** The deeply read-only type of a schema. */
 export type Shown<S extends TSchema> = Frozen<Static<S>>;
@@ -238,6 +239,12 @@ const taskFields = {
       'only of a task with a name or saved state: when it entered its states or, without a statechart, its status',
     ),
   ),
+  index: Type.Optional(
+    Type.Record(Type.String(), IndexValueSchema, {
+      description: 'its indexed fields, as they were last stored; a date is in milliseconds since 1970',
+    }),
+  ),
+  indexError: Type.Optional(Text('why its index could not be computed')),
   failingSince: Type.Optional(
     Time('only while a step has failed and is tried again: when it was first tried'),
   ),

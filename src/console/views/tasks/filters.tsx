@@ -93,6 +93,9 @@ export function Filters({
         {(hasUnread || filter['unread'] !== undefined) && (
           <FlagFilter name="Unread messages" of="unread" all="Any messages" only="With unread messages" />
         )}
+        {filter['unindexed'] !== undefined && (
+          <FlagFilter name="Unindexed tasks" of="unindexed" all="Indexed or not" only="Only unindexed" />
+        )}
         {(filter['status'] === 'cancelled' || filter['unfinished'] !== undefined) && (
           <FlagFilter name="Unfinished runs" of="unfinished" all="Finished or not" only="Only unfinished" />
         )}

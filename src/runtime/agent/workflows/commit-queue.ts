@@ -14,6 +14,7 @@ import { isStreamRefusal, type StreamRefusal } from '../reports/reports.ts';
 import { REFUSED_RETRY_MS, type HeldCommit, type Unstored } from './held-results.ts';
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
+import { omitted } from '../../../domain/base/field-tables.ts';
 
 interface Commit {
   /** Already in their stored form. */
@@ -94,7 +95,7 @@ export class CommitQueue {
         isBarrier,
         resolve,
         reject,
-        mayShare: hasOnlyValues(changes),
+        mayShare: hasOnlyValues(changes.index === undefined ? changes : omitted(changes, ['index'])),
       });
       if (this.isEmpty) this.#sendNext();
     });
@@ -214,5 +215,6 @@ function retryLaterFor({ code, message }: Problem, afterMs: number): RetryLater 
 
 function merged(commits: readonly Commit[]): Changes {
   const values = commits.flatMap(({ changes }) => changes.values ?? []);
-  return { values: [...new Map(values.map((each) => [each.name, each])).values()] };
+  const index = commits.at(-1)?.changes.index;
+  return { values: [...new Map(values.map((each) => [each.name, each])).values()], ...(index && { index }) };
 }

@@ -18,6 +18,7 @@ import type { AttemptHooks } from '../attempts/attempt-hooks.ts';
 import type { AssignedSource, SourceReading } from '../../../wire/messages/source-work.ts';
 import { contextKey } from '../../../lib/context-key.ts';
 import type { LoggedTry } from '../../messaging/try-log.ts';
+import type { TaskIndex } from '../../../domain/base/task-index.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */
@@ -155,6 +156,8 @@ export interface WorkflowAttempt {
   readonly instance: InstanceInput | undefined;
   /** Only for the task of a source, or of a message that it has refused. */
   readonly source?: AssignedSource | undefined;
+  /** For a workflow: from now on, the index in this holder is stored with each journal entry, suspension and result. */
+  keepIndex?(holder: { readonly current: TaskIndex }): void;
   /** Lets the agent take other work while this attempt only waits. */
   freeSlot(): void;
   /** Stores the tags before every later commit and before the attempt's end. Throws `INVALID`. */

@@ -8,9 +8,9 @@ import type { Leader } from '../leader.ts';
 import { fitting } from '../requests/fitting.ts';
 
 export function listArchive(leader: Leader, query: TasksQuery, message: Incoming): void {
-  const { state, values, queries, requestQueue, options } = leader;
+  const { state, values, queries, requestQueue } = leader;
   try {
-    const search = archiveSearchOf(query, options.ledgerNow());
+    const search = archiveSearchOf(query, queries.resolve(query));
     const showing = {
       order: search.order,
       preview: query.preview,

@@ -164,6 +164,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       waits: changes.waits,
       unlistedWaits: changes.unlistedWaits,
       states,
+      index: changes.index,
       moves: changes.moves,
       chart: changes.chart,
       shown: changes.shown,
@@ -312,6 +313,7 @@ const ROUTED_BYTES = 120;
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
   let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
+  if (changes.index !== undefined) bytes += bytesInEntry.field + valueBytes(changes.index);
   if (changes.waits !== undefined) bytes += bytesInEntry.field + valueBytes(changes.waits);
   for (const each of loggedValues(values, changes.edits))
     bytes +=

@@ -6,7 +6,7 @@ import type { RunRow } from '../../../domain/archive/rows.ts';
 import { invalidField, type Problem } from '../../../domain/base/errors.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
-import { listMatcherOf, taskFilterNames, withTimes } from '../../../domain/tasks/filters.ts';
+import { listMatcherOf, taskFilterNames, unindexedFor } from '../../../domain/tasks/filters.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
 import { archiveUnavailable, type ArchiveReader, type LiveRow } from '../../archive/reader.ts';
@@ -14,6 +14,8 @@ import type { CatalogFilter } from '../indexes/catalog.ts';
 import { sliceOf } from '../paging/cursor.ts';
 import { follows, type Found, type Slice } from '../paging/page.ts';
 import { mayHoldMatch } from './block-filter.ts';
+import { indexOf, isIndexed } from '../../../domain/base/task-index.ts';
+import { checkCount } from '../indexes/task-counts.ts';
 
 /** What one page may do: test descriptors against the filter, read blocks, and decode their rows. */
 const WORK_MAX = { descriptors: 10_000, blocks: 32, rows: 2_000 };
@@ -35,11 +37,15 @@ export interface ListedRun {
   readonly task: Task;
 }
 
-/** `now`: ledger time. Throws `INVALID`. */
-export function archiveSearchOf(query: TasksQuery, now: number): ArchiveSearch {
+/** `unindexed`: with `where`, the runs that the page has passed because they lack a field. */
+export type FoundRuns = Found<ListedRun> & { readonly unindexed?: number };
+
+/** Throws `INVALID`. */
+export function archiveSearchOf(query: TasksQuery, filter: CatalogFilter): ArchiveSearch {
+  checkCount(query);
   if (query.sort !== undefined)
     throw invalidField('sort', 'cannot be combined with archived, which lists in the order of archiving');
-  return { ...sliceOf(query, positionIn), filter: withTimes(query, now) };
+  return { ...sliceOf(query, positionIn), filter };
 }
 
 /** Returns a retryable problem if the page would have to begin with a block that cannot be read. */
@@ -47,13 +53,20 @@ export function* searchArchive(
   state: FleetState,
   reader: Pick<ArchiveReader, 'rowsOf' | 'mayHave'>,
   search: ArchiveSearch,
-): Coroutine<Found<ListedRun> | Problem> {
+): Coroutine<FoundRuns | Problem> {
   const { filter, take } = search;
   const items: ListedRun[] = [];
   const left = { ...WORK_MAX };
   let { skip } = search;
   let passed = '';
-  const upTo = (after: string): Found<ListedRun> => ({ items, total: null, next: { after, skip } });
+  let unindexed = 0;
+  const page = (next: FoundRuns['next']): FoundRuns => ({
+    items,
+    total: null,
+    next,
+    ...(filter.where && { unindexed }),
+  });
+  const upTo = (after: string): FoundRuns => page({ after, skip });
   for (const id of blocksAhead(state, search)) {
     if (left.descriptors <= 0 || left.blocks <= 0 || left.rows <= 0) return upTo(passed);
     left.descriptors -= 1;
@@ -67,13 +80,14 @@ export function* searchArchive(
       for (const task of matchesIn(id, read.rows, search)) {
         if (items.length === take) return upTo(passed);
         passed = `b${id}_${task.spec.id}`;
-        if (skip > 0) skip -= 1;
+        if (filter.where !== undefined && !isIndexed(indexOf(task), filter.where)) unindexed += 1;
+        else if (skip > 0) skip -= 1;
         else items.push({ key: passed, task });
       }
     }
     passed = `b${id}`;
   }
-  return { items, total: null, next: null };
+  return page(null);
 }
 
 /** The ids of the blocks of runs that the cursor has not passed. */
@@ -86,16 +100,20 @@ function blocksAhead({ blocks }: FleetState, { order, after }: ArchiveSearch): n
   return order === 'oldest' ? ids : ids.reverse();
 }
 
+/** With `where`, it includes the unindexed runs that match the rest. */
 function* matchesIn(block: number, live: readonly LiveRow[], search: ArchiveSearch): Iterable<Task> {
   const { filter, order, after } = search;
   const matches = listMatcherOf(filter, taskFilterNames);
+  const rest = unindexedFor(filter);
+  const isUnindexed = rest && listMatcherOf(rest, taskFilterNames);
   const rows = live
     .map(({ row }) => row as RunRow)
     .filter(({ id }) => block !== after?.block || follows(id, after.id, order))
     .sort((a, b) => (follows(a.id, b.id, order) ? 1 : -1));
   for (const row of rows) {
     const task = taskOfRow(row);
-    if ((filter.status ?? task.status) === task.status && matches?.(task) !== false) yield task;
+    if ((filter.status ?? task.status) !== task.status) continue;
+    if (matches?.(task) !== false || isUnindexed?.(task) === true) yield task;
   }
 }
 

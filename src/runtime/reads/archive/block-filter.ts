@@ -4,6 +4,7 @@ import { normalTag } from '../../../domain/tags/tags.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import type { CatalogFilter } from '../indexes/catalog.ts';
 import { mayMatchArchived } from '../../../domain/archive/searches.ts';
+import { listOf } from '../../../domain/tasks/filters.ts';
 
 /** False only if no row of the block matches. */
 export function mayHoldMatch(
@@ -15,7 +16,7 @@ export function mayHoldMatch(
   if (block.kind !== 'run' || type !== block.type || !mayMatchArchived(filter)) return false;
   if (block.endedTo < since || block.endedFrom > until) return false;
   return (
-    (tag === undefined || reader.mayHave(block.id, `tag:${normalTag(tag)}`)) &&
+    listOf(tag).every((each) => reader.mayHave(block.id, `tag:${normalTag(each)}`)) &&
     (group === undefined || reader.mayHave(block.id, `group:${group}`)) &&
     (parent === undefined || reader.mayHave(block.id, `parent:${parent}`))
   );

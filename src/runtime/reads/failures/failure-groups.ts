@@ -3,7 +3,6 @@ import {
   listMatcherOf,
   searchCostOf,
   taskFilterNames,
-  withTimes,
   type ResolvedChoice,
 } from '../../../domain/tasks/filters.ts';
 import { codesOf, rootCauseOf } from '../../../domain/tasks/root-cause.ts';
@@ -31,6 +30,8 @@ import type { FleetState, Task } from '../../../domain/base/state.ts';
 import type { ActorRejections } from '../../../domain/calls/calls-model.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
+import { resolveFilter } from '../indexes/resolve-filter.ts';
+import { unindexedIn } from '../indexes/task-counts.ts';
 
 /** See `FailureScope.causes`. */
 const CAUSES_COUNTED_MAX = 1_000;
@@ -59,7 +60,7 @@ interface Tallies {
 
 /** `now` is ledger time. Throws `INVALID` for a malformed time. */
 export function failuresView(catalog: Catalog, query: FailuresQuery, now: number, cut: Cut): FailuresView {
-  const choice = withTimes(query, now);
+  const choice = resolveFilter(catalog, query, now);
   const tasks = tally(catalog.failures, choice);
   const { calls, isComplete } = rejectedCalls(catalog.state, choice, now);
   const { limit = PAGE_ITEMS } = query;
@@ -89,6 +90,7 @@ export function failuresView(catalog: Catalog, query: FailuresQuery, now: number
       rejected: { count, unawaited, unlisted: count - listedCalls, isComplete },
     }),
     unlisted: total - sumOf(groups, (each) => each.rejected?.unawaited ?? each.count),
+    ...unindexedIn(catalog, choice),
     isComplete: tasks.isComplete,
     since: choice.since ?? null,
     until: choice.until ?? null,

@@ -22,6 +22,7 @@ import { pendingUndos } from './pending-undos.ts';
 import { overtakenWork } from './overtaken-work.ts';
 import { unfinishedRuns } from './unfinished-runs.ts';
 import { expiringVotes, voteProblems } from './vote-problems.ts';
+import { failedIndexes } from './failed-indexes.ts';
 
 interface HealthRow {
   /** The fleet's health is at best this while the finding lasts. */
@@ -215,6 +216,7 @@ export const findingTable = {
     noun: 'type with overtaken work',
     look: overtakenWork,
   },
+  failed_indexes: { ...stuck, noun: 'failed index', filter: { unindexed: 'true' }, look: failedIndexes },
   rejected_calls: { ...attention('rejections', 'failures'), noun: 'rejection', look: unawaitedRejections },
   failing_steps: { ...stuck, noun: 'failing step', look: failingSteps },
   troubled_schedules: {

@@ -7,6 +7,8 @@
 import { taskRecalledBy } from '../../../domain/archive/moved-tasks.ts';
 import {
   detailFilters,
+  isInStates,
+  listOf,
   matcherOf,
   taskFilterNames,
   versionFilters,
@@ -34,7 +36,7 @@ import { FailureIndex } from '../failures/failure-index.ts';
 import { TimeRanges } from './time-ranges.ts';
 import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
 import { sortedPage, type SortedSlice } from '../paging/sorted-page.ts';
-import { isInState } from '../../../domain/workflows/runs.ts';
+import { FieldIndex } from './field-index.ts';
 import { groupOf } from '../../../domain/limits/scopes.ts';
 import { isCompressible } from '../../../domain/base/bytes.ts';
 import { IdMap } from '../../../domain/base/id-map.ts';
@@ -55,7 +57,10 @@ export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
 const scanned = taskFilterNames.filter(
-  (name) => !['name', 'tag', 'diverged', ...indexed, ...detailFilters].some((each) => each === name),
+  (name) =>
+    !['name', 'tag', 'diverged', 'where', 'unindexed', ...indexed, ...detailFilters].some(
+      (each) => each === name,
+    ),
 );
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
@@ -91,6 +96,7 @@ export const FAILURES_AT_ONCE = 2_000;
 export class Catalog {
   readonly state: FleetState;
   readonly runs = new RunIndex();
+  readonly fields = new FieldIndex();
   /** From heartbeats, so no index has them. */
   readonly runningSteps: () => Iterable<TaskInSteps>;
   readonly #tasks = new Bitmap();
@@ -282,6 +288,19 @@ export class Catalog {
     }
   }
 
+  /** Like `each`, for the ordinals of the tasks. It decompresses only those that it must. */
+  *ordinals(filter: CatalogFilter): Iterable<number> {
+    const matches = matcherOf(filter, scanned);
+    for (const ordinal of positionsIn(this.#setsFor(filter) ?? [])) {
+      if (matches !== null) {
+        const stored = this.#stored(ordinal);
+        if (!mayMatch(stored, filter) || !(isSureMatch(stored, filter) || matches(readable(stored))))
+          continue;
+      }
+      yield ordinal;
+    }
+  }
+
   proposals(filter: ProposalChoice, slice: Slice): Found<Proposal> {
     return this.#proposals.page(filter, slice);
   }
@@ -300,6 +319,7 @@ export class Catalog {
     this.#byOrdinal.set(ordinal, id);
     this.#tasks.set(ordinal);
     this.#tags.update(stored);
+    this.fields.update(stored);
     this.#times.add(ordinal, stored.submittedAt);
     if (stored.endedAt === null) this.#open.set(ordinal);
     else this.#times.add(ordinal, stored.endedAt);
@@ -319,6 +339,7 @@ export class Catalog {
     const { type, status, agent } = shape;
     this.#rows.set(id, row);
     if (task.addedTags !== undefined) this.#tags.update(task);
+    this.fields.update(task);
     if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
     if (before.status === 'failed' || status === 'failed') this.#failures?.update(task);
     this.runs.touch(ordinal, task);
@@ -344,6 +365,7 @@ export class Catalog {
     this.#byOrdinal.delete(ordinal);
     this.#tasks.clear(ordinal);
     this.#tags.drop(ordinal);
+    this.fields.drop(ordinal, type);
     this.#open.clear(ordinal);
     this.#times.drop(ordinal, this.#tasks);
     this.#byStatus.remove(status, ordinal);
@@ -388,7 +410,8 @@ export class Catalog {
     if (status !== undefined) sets.push(status === 'open' ? this.#open : this.#byStatus.get(status));
     for (const name of indexed) if (filter[name] !== undefined) sets.push(this.#having(name, filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
-    if (filter.tag !== undefined) sets.push(this.#tags.tagged(filter.tag));
+    if (filter.tag !== undefined) sets.push(this.#tags.tagged(listOf(filter.tag)));
+    if ((filter.where ?? filter.unindexed) !== undefined) sets.push(this.#byFields(filter));
     if (filter.diverged === true) sets.push(this.#diverged());
     if (filter.unread === true) sets.push(this.details.withUnread);
     if (filter.unfinished === true) sets.push(this.details.unfinished.all);
@@ -398,6 +421,13 @@ export class Catalog {
     if (sets.length === 0) sets.push(this.#tasks);
     if (filter.since !== undefined || filter.until !== undefined) sets.push(this.#times.candidates(filter));
     return sets.every((set) => set !== undefined) ? sets : null;
+  }
+
+  #byFields({ type = '', where, unindexed }: CatalogFilter): Bitmap | undefined {
+    const ofType = this.#byType.get(type);
+    if (ofType === undefined) return undefined;
+    if (where !== undefined) return this.fields.query(type, ofType, where).matching;
+    return unindexed && this.fields.query(type, ofType, { conditions: [], ...unindexed }).unindexed;
   }
 
   #diverged(): Bitmap {
@@ -432,5 +462,5 @@ export class Catalog {
 function mayHold(lane: Lane, { type = lane.type, status, state }: CatalogFilter): boolean {
   const group = endStatuses.find((each) => each === status) ?? 'open';
   if (type !== lane.type || (status !== undefined && group !== lane.group)) return false;
-  return state === undefined || lane.group === 'cancelled' || isInState(lane.states, state);
+  return lane.group === 'cancelled' || isInStates(lane.states, state);
 }

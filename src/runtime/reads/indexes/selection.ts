@@ -10,7 +10,7 @@ import {
 } from '../../../domain/tasks/decide-bulk.ts';
 import { holdsActorState, sparesActors } from '../../../domain/tasks/spared-actors.ts';
 import { isSparedInstance } from '../../../domain/tasks/spared-instances.ts';
-import { invalid, type Problem } from '../../../domain/base/errors.ts';
+import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task, TaskStatus } from '../../../domain/base/state.ts';
 import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
@@ -34,6 +34,9 @@ import { BulkHooks, hookRisksOf } from '../../../domain/tasks/hook-retries.ts';
 import { lastTriesOf } from '../../../domain/tasks/cleanup-terms.ts';
 import { refusalOfChoice } from '../../../domain/tasks/held-cancellations.ts';
 import { pausedFor } from '../../../domain/tasks/early-tries.ts';
+import { endStatuses } from '../../../domain/base/statuses.ts';
+import { counted } from '../../../lib/counted.ts';
+import { unindexedIn } from './task-counts.ts';
 
 export type Selection = Resolved<Omit<AnyBulkMessage, 'dryRun' | 'key'>>;
 
@@ -51,6 +54,7 @@ export function wrongSelection(message: AnyBulkMessage, change: BulkChange): Pro
     force: _force,
     cleanup: _cleanup,
     despiteHook: _despiteHook,
+    skipUnindexed: _skipUnindexed,
     ...choice
   } = message;
   const { all, ids, askAgain, now, ...filter } = choice;
@@ -75,7 +79,13 @@ type SelectedCounts = Pick<
 >;
 type LeftOutCounts = Pick<
   BulkAnswer,
-  'skipped' | 'skippedActors' | 'skippedInstances' | 'skippedHooks' | 'skippedAfterHook' | 'expiredVotes'
+  | 'unindexed'
+  | 'skipped'
+  | 'skippedActors'
+  | 'skippedInstances'
+  | 'skippedHooks'
+  | 'skippedAfterHook'
+  | 'expiredVotes'
 >;
 
 interface TypeCounts {
@@ -91,6 +101,8 @@ export interface SelectedTasks {
   readonly oversizedSearch: () => Problem | null;
   /** Refuses a cancellation that must say whether its tasks clean up. Returns null otherwise. */
   readonly missingChoice: () => Problem | null;
+  /** Refuses a change with `where` that may miss an open task. Returns null otherwise. */
+  readonly openUnindexed: () => Problem | null;
   /** The tasks that the change would affect. `archived`: how many more of each type are in the archive. */
   readonly counts: (archived?: ReadonlyMap<string, number>) => SelectedCounts;
   /** The matching tasks that it leaves out. */
@@ -114,9 +126,21 @@ export function selectedTasks(
           null)
         : null,
     counts: (archived = new Map()) => countSelected(catalog(), selection, change, { archived, read }),
-    leftOut: () => countLeftOut(catalog(), selection, change),
+    openUnindexed: () => openUnindexed(catalog(), selection),
+    leftOut: () => ({ ...countLeftOut(catalog(), selection, change), ...unindexedIn(catalog(), selection) }),
     next: () => nextSelected(catalog(), selection, change),
   };
+}
+
+function openUnindexed(catalog: Catalog, selection: Selection): Problem | null {
+  const { status = 'open', skipUnindexed } = selection;
+  if (skipUnindexed === true || endStatuses.some((each) => each === status)) return null;
+  const { unindexed = 0 } = unindexedIn(catalog, { ...selection, status });
+  if (unindexed === 0) return null;
+  return problem(
+    'CONFLICT',
+    `where cannot judge ${counted(unindexed, 'open task')} without a current index; list them with the filter unindexed, or leave them out with skipUnindexed`,
+  );
 }
 
 function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkChange): Problem | null {
@@ -394,7 +418,7 @@ function* candidates(
   // The failures of a type include the messages that its tasks have refused, so its retry does too.
   if (ids === undefined && change === 'retry' && filter.type !== undefined && statuses.includes('failed')) {
     const type = refusedMessageTypeOf(filter.type);
-    if (type !== filter.type)
+    if (type !== filter.type && filter.unindexed === undefined)
       for (const task of catalog.each({ ...filter, type, status: 'failed' }))
         if (task.spec.refused?.type === filter.type) yield task;
   }

@@ -12,13 +12,13 @@ export class TagIndex {
   /** By ordinal. */
   readonly #tags = new BlockMap<readonly string[]>();
   /** The latest query, which is kept up to date: an open list and a bulk change repeat theirs many times. */
-  #latest: { readonly tag: string; readonly found: Bitmap } | null = null;
+  #latest: { readonly wanted: readonly string[]; readonly found: Bitmap } | null = null;
 
   update(task: StoredTask): void {
     const tags = task instanceof CompressedTask ? task.tags : tagsOf(task);
     if (tags === undefined || tags.length === 0) return;
     this.#tags.set(task.ordinal, tags);
-    if (this.#latest !== null && tags.includes(this.#latest.tag)) this.#latest.found.set(task.ordinal);
+    if (this.#latest !== null && hasAll(tags, this.#latest.wanted)) this.#latest.found.set(task.ordinal);
   }
 
   drop(ordinal: number): void {
@@ -26,15 +26,20 @@ export class TagIndex {
     this.#latest?.found.clear(ordinal);
   }
 
-  /** The ordinals of the tasks with this tag. */
-  tagged(given: string): Bitmap {
-    const tag = normalTag(given);
-    if (this.#latest?.tag === tag) return this.#latest.found;
+  /** The ordinals of the tasks with all of these tags. */
+  tagged(given: readonly string[]): Bitmap {
+    const wanted = given.map((tag) => normalTag(tag));
+    if (this.#latest !== null && hasAll(this.#latest.wanted, wanted) && hasAll(wanted, this.#latest.wanted))
+      return this.#latest.found;
     const found = new Bitmap();
     this.#tags.forEach((tags, ordinal) => {
-      if (tags.includes(tag)) found.set(ordinal);
+      if (hasAll(tags, wanted)) found.set(ordinal);
     });
-    this.#latest = { tag, found };
+    this.#latest = { wanted, found };
     return found;
   }
+}
+
+function hasAll(tags: readonly string[], wanted: readonly string[]): boolean {
+  return wanted.every((tag) => tags.includes(tag));
 }

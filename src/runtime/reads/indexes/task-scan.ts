@@ -5,13 +5,14 @@ import { needsRead } from '../../../domain/base/stored-value.ts';
 import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import {
+  isInStates,
   listMatcherOf,
   listOf,
   searchCostOf,
   type ResolvedChoice,
   type TaskFilterName,
 } from '../../../domain/tasks/filters.ts';
-import { isInState, leadIn } from '../../../domain/workflows/runs.ts';
+import { leadIn } from '../../../domain/workflows/runs.ts';
 import type { SortedSource } from '../paging/sorted-page.ts';
 
 export interface ScanSource {
@@ -60,7 +61,7 @@ export function mayMatch(stored: StoredTask, filter: ResolvedChoice): boolean {
   )
     return false;
   if ((filter.parent ?? filter.schedule) !== undefined && !stored.shape.hasOrigin) return false;
-  return state === undefined || isInState(stored.shape.states, state);
+  return state === undefined || isInStates(stored.shape.states, state);
 }
 
 /** Whether this is a compressed task for which `mayMatch` has tested every filter. */

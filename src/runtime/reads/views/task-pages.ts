@@ -3,7 +3,9 @@ import { errorOf } from '../../../domain/base/errors.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 import { basesOf } from '../../../domain/cold/bases.ts';
-import { withTimes } from '../../../domain/tasks/filters.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { resolveFilter } from '../indexes/resolve-filter.ts';
+import { checkCount, countTasks, unindexedIn } from '../indexes/task-counts.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
@@ -19,7 +21,7 @@ import { keyOfRun, runKeyIn } from '../paging/sorted-page.ts';
 import { taskPreview, taskView, withRaisedTokens } from './views.ts';
 import { recordedStepsOf } from '../../../domain/workflows/current-steps.ts';
 import { failingWorkOf } from '../../../domain/workflows/failing-steps.ts';
-import type { ListedRun } from '../archive/archive-page.ts';
+import type { FoundRuns, ListedRun } from '../archive/archive-page.ts';
 import { archivedByName, mergedPage } from '../archive/named-runs.ts';
 import { mayTryEarly } from '../../../domain/tasks/early-tries.ts';
 import { WAITS_SHOWN } from '../../../domain/workflows/waits.ts';
@@ -67,8 +69,12 @@ export function tasksPage(
     return task;
   };
   const { preview, sort } = query;
-  const filter = withTimes(query, source.ledgerNow());
+  checkCount(query);
+  const filter = resolveFilter(catalog, query, source.ledgerNow());
+  const counts = { ...unindexedIn(catalog, filter), ...countsOf(catalog.state) };
   const archived = sort === undefined ? archivedByName(cold.kept, filter) : [];
+  if (query.count === true)
+    return { tasks: [], next: null, ...countTasks(catalog, filter, query.by, archived), ...counts };
   const taskAt = (ordinal: number): Task =>
     archived.find((each) => each.ordinal === ordinal) ?? catalog.taskAt(ordinal);
   const page = <T extends { readonly ordinal: number }>(
@@ -79,7 +85,7 @@ export function tasksPage(
     const view = ({ ordinal }: T): TaskView => shownTask(taskAt(ordinal), source, cold, preview);
     const near = catalog.state.packs.size === 0 ? found : withinReach(found, taskAt, keyOf);
     const { items, next } = shownPage(near, { order, cut, view, keyOf });
-    return { tasks: items, total: found.total, next, ...countsOf(catalog.state) };
+    return { tasks: items, total: found.total, next, ...counts };
   };
   if (sort === undefined) {
     const slice = sliceOf(query, ordinalIn);
@@ -92,12 +98,18 @@ export function tasksPage(
 
 export function archivePage(
   { source, cold }: PageParts,
-  found: Found<ListedRun>,
+  found: FoundRuns,
   { order, preview, cut }: ArchivePageOptions,
 ): TasksPage {
   const view = ({ task }: ListedRun): TaskView => shownTask(task, source, cold, preview);
   const { items, next } = shownPage(found, { order, cut, view, keyOf: ({ key }) => key });
-  return { tasks: items, total: null, next, ...countsOf(source.state()) };
+  return {
+    tasks: items,
+    total: null,
+    next,
+    ...given({ unindexed: found.unindexed }),
+    ...countsOf(source.state()),
+  };
 }
 
 function countsOf({

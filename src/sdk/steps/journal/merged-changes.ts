@@ -38,6 +38,7 @@ const rules: Rules = {
   waits: latest,
   unlistedWaits: latest,
   states: latest,
+  index: latest,
   moves: joined,
   calls: joined,
   emitted: joined,

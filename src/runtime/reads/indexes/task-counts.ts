@@ -1,0 +1,47 @@
+/** Exact counts of the tasks that match a filter, however many there are. */
+import { invalidField } from '../../../domain/base/errors.ts';
+import type { Task } from '../../../domain/base/state.ts';
+import { indexOf, type StoredIndexValue, type TaskIndex } from '../../../domain/base/task-index.ts';
+import { unindexedFor } from '../../../domain/tasks/filters.ts';
+import type { TasksQuery } from '../../../wire/messages/tasks.ts';
+import { COUNT_GROUPS_MAX, type TasksPage } from '../../../wire/views/list-pages.ts';
+import type { Catalog, CatalogFilter } from './catalog.ts';
+
+/** Throws `INVALID` for what a count cannot do. */
+export function checkCount(query: TasksQuery): void {
+  if (query.count !== true && query.by !== undefined) throw invalidField('by', 'needs count');
+  if (query.count !== true) return;
+  const other = (['search', 'error', 'sort', 'archived'] as const).find(
+    (name) => (query[name] ?? false) !== false,
+  );
+  if (other !== undefined) throw invalidField(other, 'cannot be combined with a count');
+}
+
+/** `archived`: the matches that a list would add to those in memory. */
+export function countTasks(
+  catalog: Catalog,
+  filter: CatalogFilter,
+  by?: string,
+  archived: readonly Task[] = [],
+): Pick<TasksPage, 'total' | 'groups'> {
+  const counts = new Map<StoredIndexValue, number>();
+  let total = 0;
+  const add = (index: TaskIndex | undefined): void => {
+    total += 1;
+    if (by === undefined) return;
+    const value = index?.values[by] ?? null;
+    counts.set(value, (counts.get(value) ?? 0) + 1);
+  };
+  for (const ordinal of catalog.ordinals(filter)) add(catalog.fields.at(ordinal));
+  for (const task of archived) add(indexOf(task));
+  if (by === undefined) return { total };
+  const groups = Array.from(counts, ([value, count]) => ({ value, count })).sort((a, b) => b.count - a.count);
+  return { total, groups: groups.slice(0, COUNT_GROUPS_MAX) };
+}
+
+/** For a filter with `where`: how many tasks match the rest of it, and lack the fields. A text search has no bound here, so it is left out. */
+export function unindexedIn(catalog: Catalog, filter: CatalogFilter): { readonly unindexed?: number } {
+  const rest = unindexedFor(filter);
+  if (rest === null) return {};
+  return { unindexed: countTasks(catalog, { ...rest, search: undefined, error: undefined }).total ?? 0 };
+}

@@ -1,0 +1,85 @@
+/** The option `index` of a definition, and the values that it gives a task. */
+import { isRecord } from '../../domain/base/fields.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
+import {
+  INDEX_ERROR_MAX,
+  INDEX_FIELD_PATTERN,
+  INDEX_FIELDS_MAX,
+  INDEX_TEXT_MAX,
+  type StoredIndexValue,
+  type TaskIndex,
+} from '../../domain/base/task-index.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { errorMessage } from '../../lib/error-message.ts';
+
+/** The value of an indexed field. A string has at most 128 characters, and a number is finite. */
+export type IndexValue = string | number | boolean | Date | null;
+
+/** The indexed fields of a type, by name. */
+export type IndexFields = Readonly<Record<string, IndexValue>>;
+
+/** For each indexed field, the function that computes it. */
+export type IndexFunctions<Subject, Fields = IndexFields> = {
+  readonly [Name in keyof Fields]: (subject: Subject) => Fields[Name];
+};
+
+/** A type whose tasks have these indexed fields. */
+export interface IndexedType<Fields = IndexFields> {
+  readonly type: string;
+  /** Only for the compiler. */
+  readonly '~index'?: Fields;
+}
+
+export function indexCheck(value: unknown): string | null {
+  const entries = isRecord(value) ? Object.entries(value) : [];
+  if (
+    entries.length === 0 ||
+    entries.length > INDEX_FIELDS_MAX ||
+    entries.some(([, each]) => typeof each !== 'function')
+  )
+    return `must be an object of 1 to ${INDEX_FIELDS_MAX} functions`;
+  const [wrong] = entries.find(([name]) => !INDEX_FIELD_PATTERN.test(name)) ?? [];
+  return wrong === undefined
+    ? null
+    : `has the field ${wrong}, but a name is a letter and up to 31 letters, digits or _`;
+}
+
+/** Computes the index of a state. It never throws, so that the state is stored all the same. */
+export type Indexer<State> = (state: State) => TaskIndex;
+
+/** Undefined if the type has no index, or the fleet cannot store one yet. `subjectOf` makes the argument of the functions. */
+export function indexerOf<State>(
+  functions: IndexFunctions<never> | undefined,
+  { format, version }: { readonly format: number; readonly version: number },
+  subjectOf: (state: State) => unknown,
+): Indexer<State> | undefined {
+  if (functions === undefined || format < formatFor.indexes) return undefined;
+  return (state) => {
+    const values: Record<string, StoredIndexValue> = {};
+    let place = 'index';
+    try {
+      const subject = subjectOf(state) as never;
+      for (const [field, valueOf] of Object.entries(functions)) {
+        place = `index.${field}`;
+        values[field] = storedValueOf(valueOf(subject));
+      }
+      return { version, values };
+    } catch (error) {
+      const text = firstCharacters(`${place}: ${errorMessage(error)}`, INDEX_ERROR_MAX);
+      return { version, values: {}, error: text.toWellFormed() };
+    }
+  };
+}
+
+function storedValueOf(given: unknown): StoredIndexValue {
+  const value = given instanceof Date ? given.getTime() : given;
+  if (value === null || typeof value === 'boolean') return value;
+  // JSON has no negative zero.
+  if (typeof value === 'number' && Number.isFinite(value)) return value + 0;
+  if (typeof value === 'string' && value.length <= INDEX_TEXT_MAX && value.isWellFormed()) return value;
+  // The rejection of an asynchronous function would otherwise end the process.
+  if (value instanceof Promise) value.catch(() => undefined);
+  throw new TypeError(
+    `must be a string of at most ${INDEX_TEXT_MAX} characters, a finite number, a boolean, a date or null`,
+  );
+}
