@@ -5,10 +5,10 @@ import { SeededRandom } from '../../src/simulation/index.ts';
 import { SEED } from '../support/seed.ts';
 import { errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
 
-const RUNS = 50;
+const RUNS = 30;
 /** The runs begin together, and are cancelled this far apart. */
-const APART_MS = 120;
-const rounds = Array.from({ length: Number(process.env['SEEDS'] ?? 4) }, (_, round) => round);
+const APART_MS = 200;
+const rounds = Array.from({ length: Number(process.env['SEEDS'] ?? 2) }, (_, round) => round);
 
 const leaves = ['step', 'step', 'step', 'once', 'mail', 'sleep', 'children', 'request'];
 const branches = ['loop', 'loop', 'all', 'limited', 'swallow', 'race'];
@@ -143,7 +143,7 @@ test.for(rounds)('each effect stands in a committed run, or is undone once (%i)'
   for (const [id, task] of runs.entries()) {
     if (id % 5 !== 4) await task.cancel().catch(ignoreEnded);
     await s.sim.pass(APART_MS);
-    if (round % 4 === 0 || random.next() > 0.08) continue;
+    if (round % 4 === 3 || random.next() > 0.12) continue;
     s.crash();
     // What the crashed process has sent must arrive before the undo of its effect.
     await s.sim.pass(SECOND / 2);

@@ -153,7 +153,19 @@ describe('the undos run', () => {
     expect(await s.fleet.task(task.id)).not.toHaveProperty('unfinished');
   });
 
-  test('through a cancellation and a crash, and the run never goes on from them', async () => {
+  test('again after a retry, if they outlast cleanupMs', async () => {
+    const s = await sagas();
+    let isUp = false;
+    const undo = () => (isUp ? s.act('-a') : rejects(errors.refused()))();
+    const handler = (_, { step, sleep }) => step('a', s.act('a'), { undo }).then(() => sleep('wait', DAY));
+    const task = await s.begin(handler, { options: { cleanupMs: MINUTE } });
+    expect(await s.cancel(task, 2 * MINUTE)).toBe('failed');
+    isUp = true;
+    await s.fleet.retry(task.id);
+    expect(await s.after(task)).toBe('cancelled a -a');
+  });
+
+  test('through a crash, and the run never goes on from them', async () => {
     const s = await sagas();
     let isSoldOut = true;
     const task = await s.begin(async (_, { step }) => {
@@ -165,10 +177,8 @@ describe('the undos run', () => {
     isSoldOut = false;
     s.crash();
     await s.join();
-    await s.sim.pass(SECOND);
-    await task.cancel();
     await s.sim.pass(MINUTE);
-    expect([await task.status(), ...new Set(s.effects)].join(' ')).toBe('cancelled a b -b -a');
+    expect([await task.status(), ...new Set(s.effects)].join(' ')).toBe('failed a b -b -a');
   });
 });
 

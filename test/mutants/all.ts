@@ -11,6 +11,7 @@ import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
 import { permissions } from './permissions.ts';
 import { tasks } from './tasks.ts';
+import { undos } from './undos.ts';
 import { values } from './values.ts';
 import { workflows } from './workflows.ts';
 
@@ -21,6 +22,7 @@ export const mutants: readonly Mutant[] = [
   ...values,
   ...workflows,
   ...cancellation,
+  ...undos,
   ...messages,
   ...approvals,
   ...permissions,

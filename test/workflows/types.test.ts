@@ -42,3 +42,23 @@ test('a typed handle refuses a message that does not match, and sends one that d
   await task.send({ type: 'say', text: 'hello' });
   expect(await task.result()).toBe('hello');
 });
+
+test('an undo gets the type of its result', () => {
+  const seat = defineWorkflow('seat', { result: z.number() });
+  defineWorkflow('trip').handle(async (_, { step, call, start }) => {
+    const hold = await step('hold', ({ key }) => Promise.resolve({ key, at: new Date() }), {
+      undo: ({ result }) => expectTypeOf(result?.at).toEqualTypeOf<Date | undefined>(),
+    });
+    expectTypeOf(hold.key).toEqualTypeOf<string>();
+    await step('parse', () => '1', {
+      schema: z.coerce.number(),
+      undo: ({ result }) => expectTypeOf(result).toEqualTypeOf<number | undefined>(),
+    });
+    await call('seats', [seat.task(), seat.task()], {
+      undo: ({ result, index }) => expectTypeOf([result, index]).toEqualTypeOf<number[]>(),
+    });
+    await start('audit', seat.task(), {
+      undo: ({ result }) => expectTypeOf(result?.id).toEqualTypeOf<string | undefined>(),
+    });
+  });
+});

@@ -1,0 +1,63 @@
+/** A declared undo is never lost, and never runs for work that has been committed. */
+import { of, type Mutant } from './mutant.ts';
+
+const test = (name: string) => of('cancellation/undo', name);
+
+export const undos: readonly Mutant[] = [
+  {
+    breaks: 'an outage or a bug undoes a run',
+    file: 'src/sdk/steps/undo/undos.ts',
+    find: 'if (attempt.cancellation === null && !isFinal) return false;',
+    replace: '',
+    tests: test('for a cancellation after a bug has failed the run, even if its failure hook has run'),
+  },
+  {
+    breaks: 'a timeout passes for a refusal',
+    file: 'src/sdk/steps/journal/undo-verdicts.ts',
+    find: "failureClass === 'outcomeUnknown' ||",
+    replace: '',
+    tests: test('runs unless each try was refused (%#)'),
+  },
+  {
+    breaks: 'a replay goes on from work that has been undone',
+    file: 'src/sdk/steps/undo/undos.ts',
+    find: 'Closing.restore(journal)',
+    replace: 'null',
+    tests: test('through a crash, and the run never goes on from them'),
+  },
+  {
+    breaks: 'a cancellation stops a commit',
+    file: 'src/sdk/steps/journal/cancellation.ts',
+    find: 'if (operation.isShielded) return true;',
+    replace: '',
+    tests: test('that has begun runs through a cancellation, as does what follows up to a wait'),
+  },
+  {
+    breaks: 'a commit whose outcome is unknown is undone',
+    file: 'src/sdk/steps/undo/undos.ts',
+    find: "declared?.role !== 'commits' || !declared.mayHaveActed",
+    replace: 'attempt.interruption === null',
+    tests: test('with an unknown outcome fails the run, and a %s continues it'),
+  },
+  {
+    breaks: 'a run with undos swallows Cancelled',
+    file: 'src/sdk/steps/journal/cancellation.ts',
+    find: 'if (this.isInSaga) return this.#begunInSaga(operation, saved);',
+    replace: '',
+    tests: test('cannot swallow Cancelled, and needs attention for an undeclared effect'),
+  },
+  {
+    breaks: 'a repair forgets a pending undo',
+    file: 'src/domain/tasks/undo-repairs.ts',
+    find: 'if (lost.length > 0) {',
+    replace: 'if (lost.length < 0) {',
+    tests: test('takes no repair that forgets one, and once it is undone only a fresh retry'),
+  },
+  {
+    breaks: 'an undo overtakes its request',
+    file: 'src/domain/workflows/awaited-requests.ts',
+    find: "if (cancellable === 'awaited') return true;",
+    replace: '',
+    tests: test('after the answer to a request that has one'),
+  },
+];
