@@ -54,10 +54,10 @@ test('an undo gets the type of its result', () => {
       schema: z.coerce.number(),
       undo: ({ result }) => expectTypeOf(result).toEqualTypeOf<number | undefined>(),
     });
-    await call('seats', [seat.task(), seat.task()], {
+    await call('seats', [seat.task(null), seat.task(null)], {
       undo: ({ result, index }) => expectTypeOf([result, index]).toEqualTypeOf<number[]>(),
     });
-    await start('audit', seat.task(), {
+    await start('audit', seat.task(null), {
       undo: ({ result }) => expectTypeOf(result?.id).toEqualTypeOf<string | undefined>(),
     });
   });
