@@ -56,7 +56,7 @@ export interface FakeActor<State = unknown, Methods = unknown, Event = unknown> 
 
 /**
  * Returns an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
- * discards the changes of its call. Steps and waits are those of `fakeContext`, and of the options of a call only `as` counts.
+ * discards the changes of its call and runs its undos. Steps and waits are those of `fakeContext`, and of the options of a call only `as` counts.
  * Listeners get the events of a call before it resolves, and the options of `on` are ignored.
  */
 export function fakeActor<State, Methods, Event = unknown>(
@@ -163,8 +163,8 @@ interface GuardedSteps {
 /** Stands in for the journal during one call. As in a fleet, the end of a step reaches the method in a later turn. */
 function guardedSteps(code: ActorCode, state: object, members: FakeContextOptions): GuardedSteps {
   const scopes = fakeStepScopes();
-  const context = contextIn(scopes, members);
-  followRules(context, { values: code.values, temporal: code.temporal });
+  const { context, undos } = contextIn(scopes, members);
+  followRules(context, { errors: code.errors, values: code.values, temporal: code.temporal });
   const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
   const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
   let isRefused = false;
@@ -185,9 +185,12 @@ function guardedSteps(code: ActorCode, state: object, members: FakeContextOption
     }),
     guarded: { ...context, step } as TaskContext,
     run: (method) =>
-      new Promise((resolve, fail) => {
-        rejectCall = fail;
-        Promise.resolve(method()).finally(nextTurn).then(resolve, fail);
-      }),
+      undos.runMethod(
+        () =>
+          new Promise((resolve, fail) => {
+            rejectCall = fail;
+            Promise.resolve(method()).finally(nextTurn).then(resolve, fail);
+          }),
+      ),
   };
 }

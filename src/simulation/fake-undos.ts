@@ -21,6 +21,7 @@ export class FakeUndos {
   #pending: { readonly name: string; readonly undo: (info: StepInfo) => unknown }[] = [];
   /** The errors of steps that are final, and those of commits whose outcome is unknown. */
   readonly #verdicts = new Map<unknown, boolean>();
+  readonly #begun: Promise<unknown>[] = [];
   #isWorkflow = false;
 
   constructor(host: Host) {
@@ -43,8 +44,11 @@ export class FakeUndos {
       const all = { ...fields, stepKey: this.#host.keyOf(target) };
       if (undo) this.#pending.push({ name: target, undo: (info) => undo({ ...info, ...all } as never) });
     };
+    const working = (async () => await work())();
+    // An undo must not overtake its step, nor another of a failed `Promise.all`.
+    if (declared?.role === 'undo') this.#begun.push(working);
     try {
-      const result = await work();
+      const result = await working;
       if (declared?.role === 'commits') this.commit();
       if (kind !== 'call') add(name, { result });
       else
@@ -75,6 +79,7 @@ export class FakeUndos {
   }
 
   async undoAll(): Promise<void> {
+    await Promise.allSettled(this.#begun.splice(0));
     const errors: unknown[] = [];
     for (const { name, undo } of this.#pending.splice(0).reverse())
       await this.#host.run(`${name} (undo)`, undo).catch((error: unknown) => errors.push(error));
@@ -97,6 +102,16 @@ export class FakeUndos {
     }
     this.#refuseIfPending(undoMistakes.uncommitted);
     return result;
+  }
+
+  /** Calls a method of an actor, and runs its undos if it throws. */
+  async runMethod(run: () => unknown): Promise<unknown> {
+    try {
+      return await run();
+    } catch (error) {
+      if (this.#verdicts.get(error) !== false) await this.undoAll();
+      throw error;
+    }
   }
 
   #refuseIfPending(text: (names: readonly string[]) => string): void {

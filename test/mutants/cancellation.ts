@@ -3,6 +3,20 @@ import { of, type Mutant } from './mutant.ts';
 
 export const cancellation: readonly Mutant[] = [
   {
+    breaks: 'the undo of a dropped call overtakes its step',
+    file: 'src/sdk/steps/undo/undos.ts',
+    find: 'if (closing.awaitsDroppedStep()) return;',
+    replace: '',
+    tests: of('plain-actors/undos', 'gives a running step ten seconds, and then undoes it'),
+  },
+  {
+    breaks: 'a drop undoes a call whose commit has begun',
+    file: 'src/domain/tasks/drop-call.ts',
+    find: ' && !hasOpenCommit(durable.saved)',
+    replace: '',
+    tests: of('plain-actors/undos', 'undoes nothing once a commit has begun'),
+  },
+  {
     breaks: 'a cancellation hides a child whose outcome is unknown',
     file: 'src/domain/workflows/doubtful-children.ts',
     find: ' || task.attempts.some(hasUnknownOutcome)',

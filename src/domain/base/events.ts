@@ -337,7 +337,13 @@ interface EventFields extends FeatureEventFields {
       readonly proposal?: ProposalId;
     };
   /** One call leaves an actor's mailbox, with its records. `stopped`: the attempt that was taken back for that. */
-  'task.callDropped': OfTask & Asked & { readonly call: number; readonly stopped?: number };
+  'task.callDropped': OfTask &
+    Asked & {
+      readonly call: number;
+      readonly stopped?: number;
+      /** The call stays until an agent has run its undos. Since format 11. */
+      readonly undoes?: true;
+    };
   /** Retention removed these ended tasks. `isEarly`: it did so for space in the value stream. */
   'tasks.dropped': { readonly ids: readonly TaskId[]; readonly isEarly?: true };
 }

@@ -26,6 +26,7 @@ export function refusalOfRepair(task: Task, discards: Discards): Refusal | null 
   const forgotten = forgottenBy(saved, discards);
   const isForgotten = (record: string): boolean =>
     fresh ||
+    (durable.call !== undefined && (skip || durable.callDroppedAt !== undefined)) ||
     saved.has(CLOSING_RECORD) ||
     forgotten.has(record) ||
     // A step that is between tries would begin again under a new key.
@@ -37,9 +38,11 @@ export function refusalOfRepair(task: Task, discards: Discards): Refusal | null 
   ];
   if (lost.length > 0) {
     const names = namesAndRest(lost, lost.length, NAMES_LISTED);
+    const ending =
+      durable.call === undefined ? 'cancel it' : `drop its call (\`--skip --call ${durable.call}\`)`;
     return refused(
       'CONFLICT',
-      `this would forget the undos of ${names}; retry task ${spec.id} without options to continue it, or cancel it to run its undos`,
+      `this would forget the undos of ${names}; retry task ${spec.id} without options to continue it, or ${ending} to run its undos`,
     );
   }
   const undo = fresh ? undefined : [...forgotten].find((name) => saved.get(name)?.journal?.undo === 'undoes');

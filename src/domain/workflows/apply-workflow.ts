@@ -190,6 +190,7 @@ export function endCall(state: FleetState, durable: WorkflowState): void {
   if (durable.hasOnceStep === true) delete durable.hasOnceStep;
   if (durable.pendingUndos !== undefined) delete durable.pendingUndos;
   if (durable.isUndone === true) delete durable.isUndone;
+  if (durable.callDroppedAt !== undefined) delete durable.callDroppedAt;
   if (durable.hasHeldSends === true) delete durable.hasHeldSends;
   if (durable.callAt !== undefined) durable.callAt = undefined;
   if (durable.call !== undefined) durable.call = undefined;

@@ -52,6 +52,7 @@ export const durableFields = {
   hasBegunPromise: { stored: 'added', successor: 'drop', fresh: 'keep' },
   stateLeads: { stored: 'added', successor: 'drop', fresh: 'drop' },
   pendingUndos: { stored: 'added', successor: 'drop', fresh: 'drop' },
+  callDroppedAt: { stored: 'added', successor: 'drop', fresh: 'drop' },
   isUndone: { stored: 'added', successor: 'drop', fresh: 'drop' },
   index: { stored: 'added', successor: 'drop', fresh: 'drop' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

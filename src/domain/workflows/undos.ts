@@ -38,6 +38,11 @@ export function countUndos(durable: WorkflowState, record: Noted, replaced: Note
   if (note === 'undone') durable.isUndone = true;
 }
 
+/** Whether a commit has begun, and has neither succeeded nor been refused. */
+export function hasOpenCommit(saved: ReadonlyMap<string, Noted>): boolean {
+  return saved.values().some(({ journal }) => journal?.undo === 'commits' && journal.order === undefined);
+}
+
 export function hasPendingUndos(task: { readonly durable?: WorkflowState | undefined }): boolean {
   return (task.durable?.pendingUndos ?? 0) > 0;
 }

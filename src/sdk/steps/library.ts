@@ -21,6 +21,7 @@ export type {
   WorkVerdict,
 } from './library/contract.ts';
 export type { StepOutcome } from './journal/operation.ts';
+export type { CallRejection } from './journal/undo-rule.ts';
 export { fakeStepScopes } from './library/fake-scopes.ts';
 
 // These use no journal. With them, a library checks its options and reports mistakes in the words that the steps use.

@@ -587,6 +587,8 @@ export const InstanceInputSchema = Type.Object({
   ),
   /** For a plain actor: the method of its first message has begun a step. */
   isInCall: Type.Optional(Type.Boolean()),
+  /** With `isInCall`, for an agent with the feature `undo`: that call was dropped at this time, and only its undos may run. */
+  droppedAt: Type.Optional(Type.Number()),
   /** Present if an attempt was lost or ran too long since the task last suspended: how many of those count against the task. */
   crashes: Type.Optional(Count),
   /** The task has `expiresMs`, of which a plain actor warns. */

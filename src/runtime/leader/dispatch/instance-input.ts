@@ -36,7 +36,7 @@ export function instanceInputOf(task: Task, facts: Facts): InstanceInput | undef
   const [isInCall, crashes] = [task.durable.call !== undefined || undefined, crashesOf(task)];
   const hasExpiry = task.spec.options?.expiresMs !== undefined || undefined;
   if ((isInCall ?? crashes ?? hasExpiry) === undefined) return ofMachine;
-  return { ...ofMachine, ...given({ isInCall, crashes, hasExpiry }) };
+  return { ...ofMachine, ...given({ isInCall, droppedAt: task.durable.callDroppedAt, crashes, hasExpiry }) };
 }
 
 function crashesOf({ attempts, failures }: Task): number | undefined {

@@ -90,7 +90,7 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
     isWithParent: true,
     proposal: true,
   },
-  'task.callDropped': { ...requested, call: true, stopped: true },
+  'task.callDropped': { ...requested, call: true, stopped: true, undoes: false },
   // Saved values and messages may be large. Tickets and answers are for their callers alone.
   'task.saved': {
     ...ofAttempt,

@@ -94,6 +94,11 @@ export function mayHaveActed({ behaviour: { declared } }: Declaring): boolean {
   return declared?.mayHaveActed === true && (declared.role === 'undo' || declared.role === 'commits');
 }
 
+/** Whether work with this role or note may be done again after the undos have run. */
+export function mayRepeat(declared: Declaration['role'] | UndoNote | undefined): boolean {
+  return declared === 'undo' || declared === 'pending' || declared === 'none';
+}
+
 /** Whether it must declare something while its run has undos. The steps of a library cannot. */
 export function lacksDeclaration({ kind, scope, behaviour }: Declaring): boolean {
   return (

@@ -2,7 +2,16 @@
 import type { AttemptBlame, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { End, Operation, StepOutcome } from './operation.ts';
 
+/** Why an actor's call ends without a result. */
+export interface CallRejection {
+  readonly error: unknown;
+  /** The default tries of a step or child have run out. */
+  readonly isExhausted?: boolean;
+}
+
 export interface UndoRule {
+  /** An undo is due if the work ends badly, or may become so. */
+  readonly hasPending: boolean;
   /** A step with `undo` or `commits` has been declared, and no commit has succeeded since. */
   readonly isInSaga: boolean;
   /** The operation that begins now is an undo. */

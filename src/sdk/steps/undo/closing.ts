@@ -7,10 +7,13 @@ import { CLOSING_RECORD } from '../../../domain/workflows/undos.ts';
 import type { AttemptBlame } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../../../values/errors/cancelled.ts';
 import { restored, storedError } from '../../../values/errors/stored-error.ts';
+import { Deadline } from '../journal/deadline.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { Operation } from '../journal/operation.ts';
 import { announceTry } from '../journal/try-records.ts';
 import { roleOf } from '../journal/declaration.ts';
+
+const DROPPED_STEP_MS = 10_000;
 
 interface Stored {
   /** The stored error with which the run ends, or null for `Cancelled`. */
@@ -25,6 +28,7 @@ export class Closing {
   #stored: Stored;
   /** Only in the attempt whose handler has thrown it. */
   readonly #thrown: unknown;
+  #deadline: Deadline | undefined;
 
   private constructor(journal: Journal, stored: Stored, thrown?: unknown) {
     this.#journal = journal;
@@ -32,10 +36,12 @@ export class Closing {
     this.#thrown = thrown;
   }
 
-  /** Null unless an earlier attempt has begun to undo the run. */
+  /** Null unless an earlier attempt has begun to undo the run, or it is a call that has been dropped. */
   static restore(journal: Journal): Closing | null {
     const saved = journal.attempt.saved.get(CLOSING_RECORD);
-    return saved === undefined ? null : new Closing(journal, saved.value as Stored);
+    if (saved !== undefined) return new Closing(journal, saved.value as Stored);
+    const isDropped = journal.attempt.instance?.droppedAt !== undefined;
+    return isDropped ? new Closing(journal, { error: null, blame: {} }) : null;
   }
 
   /** Records the steps that are under way too, so that a step without a record has certainly not begun. */
@@ -56,9 +62,21 @@ export class Closing {
   withholds(operation: Operation): boolean {
     const { kind, scope, state, saved, tryRecord } = operation;
     if (scope !== null || roleOf(operation) === 'undoes') return false;
-    if (this.#stored.isSettled === true || !hasEffect(kind)) return true;
+    const isDropped = this.#journal.attempt.instance?.droppedAt !== undefined;
+    if (this.#stored.isSettled === true || isDropped || !hasEffect(kind)) return true;
     if (kind === 'step') return state === 'waiting' || !isRunningTry(tryRecord ?? saved?.value);
     return state === 'held' && saved === undefined;
+  }
+
+  /** Whether a step that the drop of its call has cut off may still be running, in the attempt that was aborted. If so, a turn follows. */
+  awaitsDroppedStep(): boolean {
+    const { attempt, scopes } = this.#journal;
+    const until = (attempt.instance?.droppedAt ?? -Infinity) + DROPPED_STEP_MS;
+    if (this.#stored.isSettled === true || until <= attempt.now()) return false;
+    if (!attempt.saved.values().some(({ kind, value }) => kind === recordKinds.try && isRunningTry(value)))
+      return false;
+    (this.#deadline ??= new Deadline(attempt, 'ledger', () => scopes.handler.schedule())).fireBy(until);
+    return true;
   }
 
   /** Call before the first undo. */
@@ -70,12 +88,18 @@ export class Closing {
 
   /** Call when every undo has run. */
   end(): void {
-    const { attempt, outbox, cancellation, definition } = this.#journal;
+    const { attempt, outbox, cancellation, definition, lifecycle } = this.#journal;
     const { error, blame } = this.#stored;
-    this.#store({ journal: { after: 0, undo: 'undone' } });
-    void outbox.flush();
     const thrown =
       this.#thrown ?? (error === null ? cancellation.error() : restored(error, definition.errors));
+    // An actor goes on, and the write that ends its call removes the records.
+    if (lifecycle.onMistake !== null) {
+      this.#journal.undos = null;
+      lifecycle.undone({ error: thrown, isExhausted: blame.isExhausted === true });
+      return;
+    }
+    this.#store({ journal: { after: 0, undo: 'undone' } });
+    void outbox.flush();
     void attempt.fail(thrown, { ...blame, isFinal: true });
   }
 

@@ -74,6 +74,10 @@ export class Undos implements UndoRule {
     return this.#closing !== null || this.#heldEnd !== null;
   }
 
+  get hasPending(): boolean {
+    return this.#closing !== null || this.#pending.length + this.#unmet.size > 0;
+  }
+
   get isClosing(): boolean {
     return this.#closing !== null;
   }
@@ -86,9 +90,17 @@ export class Undos implements UndoRule {
     return this.#declared.size > 0 || this.#commit !== undefined;
   }
 
-  /** The operations whose undo is due, or may become so. */
+  /** The operations whose undo is due, or may become so. A message that a method still holds is discarded instead. */
   get #pending(): Operation[] {
-    return [...this.#declared.values()].filter((each) => each.isOpen || mayHaveActed(each));
+    const { heldSends } = this.#journal;
+    return [...this.#declared.values()].filter(
+      (each) => each.isOpen || (mayHaveActed(each) && heldSends?.wouldDiscard(each) !== true),
+    );
+  }
+
+  /** The return of an actor's method commits, so it need declare nothing. */
+  get #isMethod(): boolean {
+    return this.#journal.lifecycle.onMistake !== null;
   }
 
   commit(): Promise<unknown> {
@@ -208,6 +220,7 @@ export class Undos implements UndoRule {
   takesReturn(repeat: () => void): boolean {
     const { attempt, cancellation } = this.#journal;
     if (this.#defers(repeat)) return true;
+    if (this.#isMethod) return this.#takesRejection();
     if (attempt.cancellation !== null) return this.takesError(cancellation.error(), repeat);
     const problem = this.refusalToComplete();
     if (problem !== null) void attempt.fail(problem);
@@ -218,7 +231,7 @@ export class Undos implements UndoRule {
     const { attempt, cancellation, definition, failures } = this.#journal;
     if (attempt.interruption !== null || deferralOf(thrown) !== null) return false;
     if (this.#defers(repeat)) return true;
-    if (this.#pending.length + this.#unmet.size === 0) return false;
+    if (!this.hasPending) return false;
     const isFinal =
       isFinalError(thrown, definition.errors) || [...chainOf(thrown)].some((each) => this.#final.has(each));
     if (attempt.cancellation === null && !isFinal) return false;
@@ -239,6 +252,7 @@ export class Undos implements UndoRule {
   }
 
   refusalToComplete(): Error | null {
+    if (this.#isMethod) return null;
     const pending = this.#pendingNames;
     return pending.length === 0 ? this.#lostUndo() : needsCorrection(undoMistakes.uncommitted(pending));
   }
@@ -267,6 +281,17 @@ export class Undos implements UndoRule {
     if (journal.outbox.blocksEffects && this.isInSaga) void journal.outbox.flush();
   }
 
+  #takesRejection(): boolean {
+    const { attempt, lifecycle, scopes } = this.#journal;
+    const { rejection } = lifecycle;
+    if (rejection === undefined || !this.hasPending) return false;
+    const refusal = scopes.handler.refusalToEnd();
+    if (refusal === null)
+      this.close(rejection.error, rejection.isExhausted === true ? { isExhausted: true } : {});
+    else void attempt.fail(Object.assign(refusal, { cause: rejection.error }));
+    return true;
+  }
+
   #advanceClosing(closing: Closing): void {
     const journal = this.#journal;
     const { work, scopes, failures } = journal;
@@ -286,6 +311,7 @@ export class Undos implements UndoRule {
       if (this.#hasStopped) void journal.attempt.fail(this.#lostUndo());
       return;
     }
+    if (closing.awaitsDroppedStep()) return;
     closing.settled();
     if (this.#isPassComplete()) closing.end();
   }
@@ -300,10 +326,7 @@ export class Undos implements UndoRule {
 
   /** Begins the next undo, or fails the run for one that has failed. Returns true if there is neither. */
   #isPassComplete(): boolean {
-    const pass = (this.#pass ??= new UndoPass(
-      this.#journal,
-      [...this.#declared.values()].filter(mayHaveActed),
-    ));
+    const pass = (this.#pass ??= new UndoPass(this.#journal, this.#pending.filter(mayHaveActed)));
     return !this.#context.runInAsyncScope(() => pass.beginNext()) && !pass.failIfIncomplete();
   }
 
@@ -390,7 +413,7 @@ export class Undos implements UndoRule {
   }
 
   #refusalOfUndeclared(what: string): Error | null {
-    const pending = this.#journal.cancellation.hasThrown ? [] : this.#pendingNames;
+    const pending = this.#journal.cancellation.hasThrown || this.#isMethod ? [] : this.#pendingNames;
     return pending.length === 0 ? null : needsCorrection(undoMistakes.undeclared(what, pending));
   }
 
