@@ -23,6 +23,7 @@ import { mapTaskOptions, optionNamesFor } from '../domain/tasks/option-fields.ts
 import { isStoredOption, viewNameOf } from '../domain/tasks/stored-options.ts';
 import { WarningsSchema } from '../wire/views/warnings.ts';
 import { WorkflowViewSchema } from '../wire/messages/send.ts';
+import { undoStates } from '../domain/workflows/undo-states.ts';
 import { stepStates } from '../domain/workflows/workflow-outline.ts';
 
 const status = StatusViewSchema.properties;
@@ -78,6 +79,7 @@ const StepSchema = Type.Object(
     name: Type.String(),
     kind: Type.String(),
     isWait: Type.Boolean(),
+    undo: Type.Optional(Type.Enum([...undoStates])),
     state: Type.Enum([...stepStates]),
     startedAt: Type.Number(),
     tookMs: Type.Union([Type.Number(), Type.Null()]),

@@ -1,5 +1,6 @@
 /** The undos of a method run when its call is rejected or dropped, and before the next call. */
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { fakeActor } from '../../src/simulation/fake-actor.ts';
 import { actorFleet, counterWith } from '../simulation/support/actor-fleet.ts';
 import { outcomesOf } from '../simulation/support/request-fleet.ts';
@@ -214,8 +215,10 @@ describe('a one-way call', () => {
 
 describe('a drop', () => {
   test('gives a running step ten seconds, and then undoes it', async () => {
-    const { seen, answers, drop, pass } = await calling(({ book }) => book('hold', forever));
+    const { fleet, id, seen, answers, drop, pass } = await calling(({ book }) => book('hold', forever));
+    expect((await fleet.explain(id)).text).toContain('a rejection or drop would undo hold');
     await drop();
+    expect((await fleet.task(id)).waiting.undoing).toBe('begun');
     await pass(9 * SECOND);
     expect(seen).toEqual(['hold']);
     await expect(drop()).rejects.toMatchObject({ code: 'CONFLICT' });
@@ -306,6 +309,50 @@ describe.each([
       expect([seen, left <= 0]).toEqual([[[]], true]);
     },
   );
+});
+
+test('views show what has become of the undos of a workflow', async () => {
+  let isBroken = true;
+  const undo = () => undefined;
+  const trip = async (_, { step, sleep, undoAll }) => {
+    await step('offer', () => 1, { undo });
+    await undoAll();
+    await step('hold', () => 1, { undo });
+    await step('pay', () => 1, { commits: true });
+    await step('room', () => 1, {
+      undo: () => (isBroken ? Promise.reject(new DoNotRetry('no')) : undefined),
+    });
+    await step('car', () => 1, { undo });
+    await sleep('nap', HOUR);
+  };
+  const { fleet, pass } = await actorFleet({}, { machines: [defineWorkflow('trip').handle(trip)] });
+  const { id } = await fleet.submit({ type: 'trip' });
+  const shown = async () => {
+    await pass(2 * SECOND);
+    const states = (await fleet.workflow(id)).saved.flatMap(({ name, undo }) =>
+      undo ? `${name} ${undo}` : [],
+    );
+    return [
+      states.join(', '),
+      (await fleet.task(id)).waiting.undoing,
+      (await fleet.explain(id)).text.split('; ').at(-1),
+    ];
+  };
+  const first = 'offer undone, hold committed, pay commits';
+  expect(await shown()).toEqual([
+    `${first}, room pending, car pending`,
+    undefined,
+    'a cancellation would undo room, car',
+  ]);
+  await fleet.cancel(id);
+  expect(await shown()).toEqual([
+    `${first}, room pending, car undone`,
+    'begun',
+    'it is partly undone, with room left',
+  ]);
+  isBroken = false;
+  await fleet.retry(id);
+  expect(await shown()).toEqual([`${first}, room undone, car undone`, 'done', 'it has been undone']);
 });
 
 test('fakeActor runs the undos of a rejected call, and none after a return', async () => {

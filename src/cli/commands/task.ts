@@ -74,6 +74,8 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
     const facts: Fact[] = text === undefined ? [] : [wakes === undefined ? ['why', text] : ['wakes', wakes]];
     if (call !== undefined) facts.push(['in call', call]);
     if (ending?.warning !== undefined) facts.push(['warning', clipped(ending.warning, 300)]);
+    const undoing = task.waiting?.undoing;
+    if (undoing !== undefined) facts.push(['undos', undoing === 'done' ? 'have all run' : 'have begun']);
     if (vote !== undefined) facts.push(['vote', vote]);
     facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task, now));
     return taskText(task, now, {

@@ -10,6 +10,7 @@ import {
   type ChildGroup,
 } from '../../domain/workflows/workflow-outline.ts';
 import { errorText } from '../../domain/base/error-text.ts';
+import { undoLabels } from '../../domain/workflows/undo-states.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import type { ExplanationView, TaskView, Workflow } from '../../index.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
@@ -85,10 +86,10 @@ function stepsText(task: TaskView, workflow: Workflow, now: number): Printable[]
   if (steps.length === 0) return [];
   const rows = steps
     .slice(-STEPS_SHOWN)
-    .map(({ name, kind, state, startedAt, tookMs, summary }) => [
+    .map(({ name, kind, state, startedAt, tookMs, summary, undo }) => [
       clipped(name, NAME_WIDTH),
       kind,
-      state,
+      undo === undefined ? state : `${state}, ${undoLabels[undo]}`,
       ago(Math.min(startedAt, now), now),
       tookMs === null ? null : duration(tookMs),
       clipped(summary, VALUE_WIDTH),

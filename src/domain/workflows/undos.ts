@@ -6,6 +6,14 @@ import type { JournalEntry } from './workflows-model.ts';
 /** The part that a run saves before its last undos. From then on it only ends. */
 export const CLOSING_RECORD = '(undoing)';
 
+/** How the name of the step begins that records the end of an `undoAll`. */
+export const UNDO_ALL_PREFIX = '(undo all ';
+
+/** A name is used again only after a failure, and then has the same key. Its undo may have run in between. */
+export function undoNameOf(name: string, use: number): string {
+  return use === 1 ? `${name} (undo)` : `${name} (undo ${use})`;
+}
+
 interface Noted {
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;

@@ -5,6 +5,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { ACTOR_MESSAGE } from '../base/actor-tasks.ts';
 import { isRecord } from '../base/fields.ts';
+import type { UndoState } from './undo-states.ts';
 import type { JournalMark } from './workflows-model.ts';
 import { isDoneOnceStored, isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
 
@@ -27,6 +28,7 @@ export interface Saved extends Valued {
   readonly tries?: number | undefined;
   readonly step?: string | undefined;
   readonly mark?: JournalMark | undefined;
+  readonly undo?: UndoState | undefined;
 }
 
 interface Owner {
@@ -59,6 +61,8 @@ export interface WorkflowStep {
   readonly tookMs: number | null;
   /** Its result, in one line. */
   readonly summary: string;
+  /** Only if it has an undo, or has committed. */
+  readonly undo?: UndoState;
 }
 
 const markTexts: Readonly<Record<JournalMark, string>> = {
@@ -183,6 +187,7 @@ function savedStepsOf(saved: readonly Saved[], owner: Owner, now: number): Workf
       isWait: isWait(kind),
       ...times,
       summary: summaryOf(each, kind, isOpen),
+      ...(each.undo && { undo: each.undo }),
     });
   }
   return steps.toReversed();

@@ -1,4 +1,5 @@
 /** Schemas of clients' requests about tasks that wait: sending a message, and reading what a task keeps. */
+import { undoStates } from '../../domain/workflows/undo-states.ts';
 import { failureClasses } from '../../domain/base/failure-class.ts';
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
@@ -197,6 +198,12 @@ const SavedViewSchema = Closed({
   ),
   step: Type.Optional(Text('the step that failed, or that this one ran in')),
   mark: Type.Optional(words(journalMarks, 'why it has no result')),
+  undo: Type.Optional(
+    words(
+      undoStates,
+      'what has become of its undo; `commits` if it is a point of no return that has succeeded',
+    ),
+  ),
   value: Type.Unknown(described('the value; null if there is a preview')),
   preview: Type.Optional(PreviewSchema),
 });

@@ -227,6 +227,9 @@ const taskFields = {
       unread: Count('messages that it was sent and has not read'),
       openChildren: Count('its children and votes that have not ended'),
       states: Texts('active leaf states of its statechart, as dotted paths'),
+      undoing: Type.Optional(
+        words(['begun', 'done'], "only if it, or an actor's call, is being undone or has been"),
+      ),
       actor: Type.Optional(
         Described('only of an actor that has run', {
           call: Nullable(Type.Integer(), 'number of the unread message whose method has begun a step'),

@@ -46,12 +46,13 @@ export function RowPanel({ row, onClose }: { readonly row: RunRow; readonly onCl
   );
 }
 
-function factsOf({ from, to, state, run: { task }, subject }: RunRow): Fact[] {
+function factsOf({ from, to, state, undo, run: { task }, subject }: RunRow): Fact[] {
   const now = shownAt.value;
   const isOpen = state === 'running' || state === 'waiting';
   const time = clock(from, now) === clock(from, from) ? clockWithMs(from) : clock(from, now);
   const facts: Fact[] = [[to === null ? 'At' : 'Started', time]];
   if (to !== null) facts.push([isOpen ? 'So far' : 'Took', duration(to - from)]);
+  if (undo !== undefined) facts.push(['Undo', undo]);
   if (subject.kind !== 'run')
     facts.push(['Part of', <Link href={taskHref(task.task_id)}>{titleOf(task)}</Link>]);
   return facts;

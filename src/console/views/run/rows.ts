@@ -12,6 +12,7 @@ import {
   type ChildGroup,
   type WorkflowStep,
 } from '../../../domain/workflows/workflow-outline.ts';
+import { undoLabels } from '../../../domain/workflows/undo-states.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { InstanceEvent, Task, Workflow } from '../../api/shapes.ts';
@@ -41,6 +42,8 @@ export interface RunRow {
   /** Such as `sleep` or `vote`. Empty for a step. */
   readonly kind: string;
   readonly note: string;
+  /** What has become of its undo, if it has one or has committed. */
+  readonly undo?: string | undefined;
   readonly state: RowState;
   readonly from: number;
   /** Null if it has no duration. */
@@ -162,12 +165,13 @@ function listedAt({ subject, from, to }: Branch): number {
 }
 
 function stepBranch(run: RunTree, step: WorkflowStep): Branch {
-  const { name, kind, isWait, state, startedAt: from, tookMs, summary } = step;
+  const { name, kind, isWait, state, startedAt: from, tookMs, summary, undo } = step;
   return {
     key: `${run.task.task_id}/${name}`,
     label: name,
     kind: kind === 'step' ? '' : kind,
     note: summary,
+    ...(undo && { undo: undoLabels[undo] }),
     state: state === 'woken' ? 'running' : state,
     from,
     to: tookMs === null ? null : from + tookMs,

@@ -75,7 +75,7 @@ export function RowIcon({ row: { state, kind, subject } }: { readonly row: RunRo
 }
 
 function Name({ row, onFold }: Pick<Props, 'onFold'> & { readonly row: RunRow }) {
-  const { depth, label, kind, note, state, isUnfolded, subject } = row;
+  const { depth, label, kind, note, undo, state, isUnfolded, subject } = row;
   const started = subject.kind === 'step' ? startedBy(subject.step) : null;
   return (
     <div class={`what ${state} ${subject.kind === 'run' ? 'whole' : ''}`} style={{ '--depth': depth }}>
@@ -92,6 +92,7 @@ function Name({ row, onFold }: Pick<Props, 'onFold'> & { readonly row: RunRow })
       <RowIcon row={row} />
       <b title={label}>{label}</b>
       {kind !== '' && <small>{kind}</small>}
+      {undo !== undefined && <em title={undo}>{undo}</em>}
       <span title={note}>
         {started === null ? (
           note

@@ -35,6 +35,13 @@ function ballotsText(vote: NonNullable<Explanation['proposal']>): string {
 
 /** On the task's own page, which also shows its error and what wakes it. */
 export function ownStatusLineOf(task: Task, why: Explanation | null, now: number): string {
+  const line = standingOf(task, why, now);
+  const undoing = task.waiting?.undoing;
+  if (undoing === undefined || line === why?.text) return line;
+  return `${line}; ${undoing === 'done' ? 'undone' : task.status === 'failed' ? 'partly undone' : 'being undone'}`;
+}
+
+function standingOf(task: Task, why: Explanation | null, now: number): string {
   const { status, waiting, attempts, agent } = task;
   const states = waiting?.states.join(', ') ?? '';
   if (task.message_for !== undefined && status === 'failed') return 'keeps a refused message';

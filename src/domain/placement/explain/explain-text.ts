@@ -39,7 +39,9 @@ import {
   type WordedWait,
 } from './waits.ts';
 import type { Facts } from './facts.ts';
+import { hasPendingUndos } from '../../workflows/undos.ts';
 import { noteOf } from '../../workflows/stored-waits.ts';
+import { undosText } from '../../workflows/undo-views.ts';
 import { finishingText } from '../../tasks/finishing-text.ts';
 import { given } from '../../base/fields.ts';
 
@@ -82,7 +84,9 @@ function isHeld({ state, task }: Facts): boolean {
 const HELD = 'the fleet is held after a restore, so no work starts and no timer fires';
 
 function notesOn(facts: Facts): string[] {
-  const notes = [upgradeText(facts), refusedText(facts), triedAgainText(facts)].filter((each) => each !== '');
+  const notes = [upgradeText(facts), refusedText(facts), triedAgainText(facts), undosText(facts.task)].filter(
+    (each) => each !== '',
+  );
   const standstill = facts.streamWait?.isCertain === true ? null : standstillOf(facts.task, facts);
   if (standstill === null) return notes;
   return [
@@ -157,13 +161,15 @@ function callText({ task, run, now }: Facts): string | undefined {
   if (current === null) return undefined;
   const { call, since, waiting } = current;
   const behind = waiting === 0 ? '' : `, with ${counted(waiting, 'call')} behind it`;
+  const label = `${numberAndMethodOf(call)} for ${span(now - since)}${behind}`;
+  if (task.durable?.callDroppedAt !== undefined) return `${label}; that call has been dropped`;
   const drop = `\`conclave retry ${task.spec.id} --skip --call ${call.number}\``;
   // A restart cannot end a wait of the call, which occupies no agent.
   const restart =
     task.status === 'running' && run !== null
       ? `if it hangs, first restart agent ${run.agent}, and the call goes on after its saved steps; if it can never end, `
       : '';
-  return `${numberAndMethodOf(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and its changes to the state, although the effects of its steps stay`;
+  return `${label}; ${restart}${drop} drops that call and its changes to the state, although the effects of its steps ${hasPendingUndos(task) ? 'without an undo ' : ''}stay`;
 }
 
 function divergedText(facts: Facts): string {

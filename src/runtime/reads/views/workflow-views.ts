@@ -40,6 +40,7 @@ import { kindOf } from '../../../domain/base/task-kind.ts';
 import type { KeptTasks } from '../../values/kept-tasks.ts';
 import { votersOf } from '../../../domain/votes/panel.ts';
 import { owesCleanup } from '../../../domain/tasks/cleanup-terms.ts';
+import { undoingOf, undoStatesOf } from '../../../domain/workflows/undo-views.ts';
 import { noteOf } from '../../../domain/workflows/stored-waits.ts';
 
 const DETAIL_LENGTH_MAX = 200;
@@ -62,7 +63,7 @@ export function wrongAddress({ id, type, name }: Addressed): FieldProblem[] {
 
 export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
   const { status, dueAt, durable } = task;
-  const kind = kindOf(task);
+  const [kind, undoing] = [kindOf(task), undoingOf(task)];
   return {
     kind,
     note: noteOf(durable),
@@ -70,6 +71,7 @@ export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
     unread: durable?.sent ?? 0,
     openChildren: durable?.open ?? 0,
     states: durable?.states ?? [],
+    ...(undoing && { undoing }),
     ...(kind === 'actor' && { actor: { call: durable?.call ?? null } }),
   };
 }
@@ -110,11 +112,14 @@ export function workflowView(
   const { preview, limit = PAGE_ITEMS_MAX, cursor = '0' } = query;
   if (!/^\d{1,9}$/.test(cursor)) throw invalidField('cursor', 'is not a cursor of this list');
   const { saved, messages, children } = listsOf(durable, query);
+  const undos = undoStatesOf(task);
   const items = [
     ...saved.map((each) => () => {
       const record = { ...each, value: cold.saved(task, each) };
       const recipient = query.details === true && recipientOf(cold.kept, task, record);
-      return { saved: { ...savedView(record, preview), ...recipient } };
+      return {
+        saved: { ...savedView(record, preview), ...given({ undo: undos.get(each.name) }), ...recipient },
+      };
     }),
     ...messages.map((each) => () => ({ message: messageView(each, preview) })),
     ...children.map((each) => () => ({ child: childView(state, cold.kept, each, query.details === true) })),

@@ -3,6 +3,7 @@
  * skipped. One that has failed is skipped only until the run has failed for it, so that a retry runs it again.
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { undoNameOf } from '../../../domain/workflows/undos.ts';
 import { restored, storedError } from '../../../values/errors/stored-error.ts';
 import { classify } from '../../../values/errors/classify.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
@@ -95,11 +96,6 @@ export class UndoPass {
     const record = { name: FAILED_RECORD, kind: recordKinds.part, value };
     this.#journal.outbox.add({ values: [record] }, 'beforeEffects');
   }
-}
-
-/** A name is used again only after a failure, and then has the same key. Its undo may have run in between. */
-export function undoNameOf(name: string, use: number): string {
-  return use === 1 ? `${name} (undo)` : `${name} (undo ${use})`;
 }
 
 function undosOf(journal: Journal, operation: Operation): Due[] {

@@ -4,7 +4,12 @@
  */
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { hasEffect, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
-import { pendingUndosIn, settlesUndos } from '../../../domain/workflows/undos.ts';
+import {
+  pendingUndosIn,
+  settlesUndos,
+  UNDO_ALL_PREFIX,
+  undoNameOf,
+} from '../../../domain/workflows/undos.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { deferralOf, RetryLater } from '../../../runtime/agent/attempts/retry-later.ts';
 import type { AttemptBlame, SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -28,7 +33,7 @@ import {
   undoMistakes,
   type Declaration,
 } from '../journal/declaration.ts';
-import { UndoPass, undoNameOf } from './undo-pass.ts';
+import { UndoPass } from './undo-pass.ts';
 import { hasFailedForGood, isFinalError, isRefusal } from '../journal/undo-verdicts.ts';
 
 const FORMAT_WAIT_MS = 30_000;
@@ -109,7 +114,7 @@ export class Undos implements UndoRule {
 
   undoAll(): Promise<unknown> {
     const { attempt, cancellation, lifecycle, records, scopes, work } = this.#journal;
-    const name = `(undo all ${(this.#counts.undoAll += 1)})`;
+    const name = `${UNDO_ALL_PREFIX}${(this.#counts.undoAll += 1)})`;
     const settle = (): Promise<unknown> => this.#ownStep(name, { [ownRole]: 'settles' } as StepOptions);
     const isRefused = scopes.current !== null || cancellation.hasThrown || attempt.isEnding;
     if (isRefused || this.#closing !== null || this.#declared.size === 0 || records.get(name) !== undefined)
