@@ -1,6 +1,6 @@
 /** The undos of a method run when its call is rejected or dropped, and before the next call. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { DoNotRetry } from '../../src/index.ts';
 import { fakeActor } from '../../src/simulation/fake-actor.ts';
 import { actorFleet, counterWith } from '../simulation/support/actor-fleet.ts';
 import { outcomesOf } from '../simulation/support/request-fleet.ts';
@@ -9,14 +9,14 @@ import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
 class Declined extends Error {}
 const HOUR = 60 * MINUTE;
 const forever = () => new Promise(() => undefined);
-const fail = (error) => () => Promise.reject(error);
+const fail = (error: Error) => () => Promise.reject(error);
 const http = (status) => Object.assign(new Error(`HTTP ${status}`), { status });
 
 /** `book(name, fn)` is a step with an undo. Both are noted in `seen`, as is the method `next`. */
 function methodsFor(method, seen) {
   const bookWith =
     ({ step }) =>
-    (name, fn = () => 1, undo = () => undefined) =>
+    (name, fn = () => 1, undo = (_info): unknown => undefined) =>
       step(name, (info) => (seen.push(name), fn(info)), {
         undo: async (info) => {
           await undo(info);
@@ -40,7 +40,7 @@ async function calling(method, { definition = {}, isOneWay = false, ...options }
   onTestFinished(() => fleet.close());
   const patient = { timeoutMs: 3 * HOUR };
   const first = isOneWay ? one.send('method') : one.call('method', undefined, patient);
-  const error = first.catch((thrown) => thrown);
+  const error = first.catch((thrown: unknown) => thrown);
   const answers = outcomesOf([first, one.call('next', undefined, patient)]);
   await pass(2 * SECOND);
   const { id } = await one.current();
@@ -325,7 +325,7 @@ test('views show what has become of the undos of a workflow', async () => {
     await step('car', () => 1, { undo });
     await sleep('nap', HOUR);
   };
-  const { fleet, pass } = await actorFleet({}, { machines: [defineWorkflow('trip').handle(trip)] });
+  const { fleet, pass } = await actorFleet({}, { tasks: { trip } });
   const { id } = await fleet.submit({ type: 'trip' });
   const shown = async () => {
     await pass(2 * SECOND);
