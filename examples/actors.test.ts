@@ -136,6 +136,34 @@ test('methods run without a fleet', async () => {
   expect(await alice.call('withdraw', { id: 'w2', amount: 4 })).toBe(6);
 });
 
+const reserved = new Set<string>();
+const hotel = {
+  reserve: (room: string, _key: string): void => void reserved.add(room),
+  release: (room: string, _key: string): void => void reserved.delete(room),
+};
+const card = {
+  charge: (_room: string, _key: string): Promise<void> => Promise.reject(new InsufficientFunds()),
+};
+
+const guest = defineActor('guest', {
+  state: () => ({ rooms: [] as string[] }),
+  errors: [InsufficientFunds],
+  methods: {
+    async book({ state, step }, room: string) {
+      await step('reserve', ({ key }) => hotel.reserve(room, key), {
+        undo: ({ key }) => hotel.release(room, key),
+      });
+      await step('charge', ({ key }) => card.charge(room, key), { commits: true });
+      return state.rooms.push(room);
+    },
+  },
+});
+
+test('a rejected call releases its room', async () => {
+  await expect(fakeActor(guest).call('book', '101')).rejects.toBeInstanceOf(InsufficientFunds);
+  expect([...reserved]).toEqual([]);
+});
+
 interface Stock {
   reserve(item: string, key: string): unknown;
 }
