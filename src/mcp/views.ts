@@ -140,7 +140,7 @@ const ExplainedSchema = Type.Object(
 );
 const ProposalSchema = Type.Object(
   {
-    ...pick(proposal, 'id', 'type', 'description', 'data', 'proposer', 'submitter'),
+    ...pick(proposal, 'id', 'type', 'description', 'data', 'proposer', 'submitter', 'sender'),
     ...pick(proposal, 'status', 'task', 'deadlineAt', 'tally', 'ballots', 'people', 'isShortened'),
     ...pick(proposal, 'panel', 'choice'),
   },

@@ -67,6 +67,16 @@ test('a member approves, but not the one who has submitted', async () => {
   expect(await fleet.handle(task).result()).toBe('isolated');
 });
 
+test('the verified proposer cannot be the only approver', async () => {
+  const { site, approve, get } = await common();
+  const json = { proposal_type: 'wipe', teams: ['oncall'] };
+  const { proposal_id: id } = (await site.call(`${root}/consensus/propose`, { json, headers: alice })).body;
+  await approve(alice, id);
+  expect((await get(bob, id)).body).toMatchObject({ status: 'open', submitter: { name: 'alice' } });
+  await approve(bob, id);
+  expect((await get(bob, id)).body).toMatchObject({ status: 'approved' });
+});
+
 test('membership counts when the ballot is cast, and others neither see nor decide the vote', async () => {
   const { submit, voteOf, approve, list, get } = await common();
   const task = await submit({ task_type: 'isolate' });

@@ -3,6 +3,13 @@ import { of, type Mutant } from './mutant.ts';
 
 export const approvals: readonly Mutant[] = [
   {
+    breaks: 'the sender of a message approves their own request',
+    file: 'src/domain/reports/submitted-changes.ts',
+    find: '...(sender !== undefined && { sender })',
+    replace: '',
+    tests: of('simulation/votes/requesters', 'the sender of the last message cannot approve alone: %s'),
+  },
+  {
     breaks: 'the last voter that is up decides alone',
     file: 'src/domain/votes/kept-places.ts',
     find: 'successor === undefined && profile.retired !== true',

@@ -4,7 +4,7 @@ import type { ProposalView } from '../../index.ts';
 import { ago, factsOf, tableOf, type Cell } from './output.ts';
 import { colors, paragraphs, type Printable } from './styled.ts';
 import { subjectFacts } from './approval-text.ts';
-import { isLoneSubmitter, membersText } from '../../domain/votes/people.ts';
+import { approvalCounts, membersText } from '../../domain/votes/people.ts';
 
 export function proposalText(proposal: ProposalView, now = Date.now()): Printable {
   const { tally, deadlineAt, decidedAt, status } = proposal;
@@ -95,17 +95,20 @@ function electorateTable({ electorate, ballots }: ProposalView, now: number): Pr
   return [tableOf(['voter', 'weight', 'ballot', 'cast', 'reason'], rows)];
 }
 
-function peopleTable({ people, submitter }: ProposalView, now: number): Printable[] {
+function peopleTable(proposal: ProposalView, now: number): Printable[] {
+  const { people } = proposal;
   if (people === null) return [];
+  const approvers = people.ballots.flatMap(({ voter, decision }) => (decision === 'approve' ? voter : []));
+  const counts = approvalCounts(people, proposal, approvers);
   const cast = new Map(people.ballots.map((ballot) => [ballot.voter, ballot]));
   const members = people.ballots.flatMap(({ voter, team }) => (team === undefined ? [] : voter));
   const rows = [...people.names, ...members].map((name) => {
     const ballot = cast.get(name);
     const word = ballot?.decision ?? (people.awaited.includes(name) ? 'awaited' : undefined);
-    const isUncounted = word === 'approve' && isLoneSubmitter(people, submitter, name);
+    const isUncounted = word === 'approve' && !counts(name);
     return [
       ballot?.team === undefined ? name : `${name} (${ballot.team})`,
-      isUncounted ? 'approve (not counted: the submitter)' : word,
+      isUncounted ? 'approve (not counted: their own request)' : word,
       castText(ballot, now),
       ballot?.reason,
     ];

@@ -232,7 +232,10 @@ function rareGrowth(before: WorkflowMeasure, after: Workflow): number {
 function countedBytes(durable: Workflow): number {
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
   const counts = durable.effectCounts === undefined ? 0 : valueBytes(durable.effectCounts);
-  return fixed + counts + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes;
+  const sender = durable.lastSender === undefined ? 0 : valueBytes({ lastSender: durable.lastSender });
+  return (
+    fixed + counts + sender + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes
+  );
 }
 
 function growthOf(before: unknown, after: unknown): number {

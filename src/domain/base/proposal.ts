@@ -78,8 +78,10 @@ export interface ProposalSpec extends ProposalOptions {
   readonly people: People | null;
   /** The task that waits for this approval. */
   readonly task: TaskId | null;
-  /** The submitter of the task that waits or asks. */
+  /** The submitter of the task that waits or asks, or the verified caller who has opened the proposal. */
   readonly submitter?: Submitter;
+  /** The verified sender of the last message that the task had read when it asked, unless that is its verified submitter. */
+  readonly sender?: string;
   /** The task that has opened it with `ask`. */
   readonly asker?: { readonly id: TaskId; readonly type: string };
 }

@@ -1,7 +1,10 @@
 /** Gives the children, starts, messages and votes of a report their submitter. The leader does this, so no agent can name another. */
-import type { Task } from '../base/state.ts';
+import type { ProposalSpec } from '../base/proposal.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 import { submitterBytes, withSubmitter, type Submitter } from '../base/submitter.ts';
 import { isActorWith } from '../base/task-kind.ts';
+import { senderAfter } from '../workflows/last-sender.ts';
 import { callOf } from './carried-changes.ts';
 import type { TaskChanges } from './changes.ts';
 
@@ -28,11 +31,24 @@ export function withSubmitters(task: Task, changes: TaskChanges): TaskChanges {
   };
 }
 
-/** Upper bound of what `withSubmitters` adds to an entry. A child's approval has a copy, and so has the task that a message starts. */
-export function inheritedSubmitterBytes(task: Task, changes: Effects): number {
+/** What a vote records of the task that asks. Call before the messages that the changes have read are removed. */
+export function askerOf(
+  state: FleetState,
+  task: Task,
+  changes: Cause,
+): Pick<ProposalSpec, 'asker' | 'sender'> {
+  const { id, type } = task.spec;
+  const sender = isActorWith(task, changes) ? undefined : senderAfter(state, task, changes.read)?.name;
+  return { asker: { id, type }, ...(sender !== undefined && { sender }) };
+}
+
+/** Upper bound of what `withSubmitters` and a vote's `sender` add to an entry. A child's approval has a copy, and so has the task that a message starts. */
+export function inheritedSubmitterBytes(state: FleetState, task: Task, changes: Effects): number {
   const { children = [], starts = [], sends = [], votes = [] } = changes;
   const count = children.length + starts.length + sends.length + votes.length;
-  return 2 * count * submitterBytes(submitterOf(task, changes));
+  const sender = votes.length === 0 ? undefined : askerOf(state, task, changes).sender;
+  const senderBytes = sender === undefined ? 0 : valueBytes({ sender });
+  return 2 * count * submitterBytes(submitterOf(task, changes)) + votes.length * senderBytes;
 }
 
 /** A method never falls back to its actor's submitter, who is another caller. */

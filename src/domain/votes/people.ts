@@ -7,7 +7,6 @@ import type { Decision, People, ProposalSpec, VoteOutcome } from '../base/events
 import type { Proposal } from '../base/proposal.ts';
 import { outcomeOf, settledOutcome, tally } from './quorum.ts';
 import { settledByPanel } from './panel.ts';
-import type { Submitter } from '../base/submitter.ts';
 
 /** The default timeout when people vote: one day. */
 export const PEOPLE_TIMEOUT_MS = 86_400_000;
@@ -18,7 +17,7 @@ type Ballots = ReadonlyMap<string, { readonly decision: Decision; readonly choic
 export interface Votes {
   readonly spec: Pick<
     ProposalSpec,
-    'electorate' | 'awaitsElectorate' | 'quorum' | 'people' | 'panel' | 'submitter'
+    'electorate' | 'awaitsElectorate' | 'quorum' | 'people' | 'panel' | keyof Requesters
   >;
   /** Ballots of the electorate. */
   readonly ballots: Ballots;
@@ -62,30 +61,56 @@ export function ballotFieldsOf(
 
 /** The people and outside voters from whom an open proposal still needs a ballot. */
 export function awaitedNames({ spec, ballots, peopleBallots }: Proposal): string[] {
-  const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots, spec.submitter).awaited;
+  const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots, spec).awaited;
   return [...new Set([...people, ...spec.outsiders.filter((name) => !ballots.has(name))])];
 }
 
 /** Whether an open proposal still needs the caller's ballot or, without a caller, that of anybody but an agent. */
 export function awaitsCaller(proposal: Proposal, caller: NamedCaller | undefined): boolean {
   const { spec, peopleBallots } = proposal;
-  const { people, submitter } = spec;
+  const { people } = spec;
   const names = awaitedNames(proposal);
-  const awaitsMembers = people !== null && countPeople(people, peopleBallots, submitter).awaitedMembers > 0;
+  const awaitsMembers = people !== null && countPeople(people, peopleBallots, spec).awaitedMembers > 0;
   if (caller === undefined) return names.length > 0 || awaitsMembers;
   if (!awaitsMembers || teamIn(people, caller) === undefined)
     return names.includes(nameIn(spec, caller) ?? '');
-  return !peopleBallots.has(caller.name) && !isLoneSubmitter(people, submitter, caller.name);
+  return (
+    !peopleBallots.has(caller.name) && approvalCounts(people, spec, approversIn(peopleBallots))(caller.name)
+  );
 }
 
-/**
- * Whether this is the verified submitter of a vote that one approval would decide, and that asks somebody else too. Such an approval is
- * not counted. Case is ignored, since a proxy may have folded the submitter's name.
- */
-export function isLoneSubmitter(people: People, submitter: Submitter | undefined, name: string): boolean {
-  if (submitter?.isVerified !== true || people.approvals > 1) return false;
-  const isSubmitter = (each: string): boolean => foldAscii(each) === foldAscii(submitter.name);
-  return isSubmitter(name) && (people.teams !== undefined || !people.names.every(isSubmitter));
+/** Those at whose request a vote has opened. */
+export type Requesters = Pick<ProposalSpec, 'submitter' | 'sender'>;
+
+/** A proxy may have folded the case of a requester's name. */
+function isSamePerson(one: string, other: string): boolean {
+  return foldAscii(one) === foldAscii(other);
+}
+
+/** The verified requesters who cannot be the only approver: one approval would decide the vote, and it asks somebody else too. */
+export function needingSecond(
+  { names, teams, approvals }: People,
+  { submitter, sender }: Requesters,
+): string[] {
+  if (approvals > 1) return [];
+  return [submitter?.isVerified === true ? submitter.name : undefined, sender]
+    .filter((name) => name !== undefined)
+    .filter((name) => teams !== undefined || !names.every((each) => isSamePerson(each, name)));
+}
+
+/** Returns a test of whether a person's approval counts. That of a requester does once the other requester is among `approvers`. */
+export function approvalCounts(
+  people: People,
+  requesters: Requesters,
+  approvers: readonly string[],
+): (name: string) => boolean {
+  const own = needingSecond(people, requesters);
+  const isOwn = (name: string): boolean => own.some((each) => isSamePerson(each, name));
+  return (name) => !isOwn(name) || approvers.some((each) => isOwn(each) && !isSamePerson(each, name));
+}
+
+function approversIn(ballots: Ballots): string[] {
+  return [...ballots].flatMap(([voter, { decision }]) => (decision === 'approve' ? voter : []));
 }
 
 export interface PeopleTally {
@@ -98,9 +123,10 @@ export interface PeopleTally {
   readonly awaitedMembers: number;
 }
 
-export function countPeople(people: People, ballots: Ballots, submitter: Submitter | undefined): PeopleTally {
+export function countPeople(people: People, ballots: Ballots, requesters: Requesters): PeopleTally {
   const { names, approvals, teams } = people;
-  const counts = (name: string): boolean => !isLoneSubmitter(people, submitter, name);
+  const approvers = approversIn(ballots);
+  const counts = approvalCounts(people, requesters, approvers);
   let [named, members, reject] = [0, 0, 0];
   for (const [voter, { decision }] of ballots) {
     if (decision === 'reject') reject += 1;
@@ -111,7 +137,8 @@ export function countPeople(people: People, ballots: Ballots, submitter: Submitt
   // Further members do not stand in for a named person.
   const neededMembers = teams === undefined ? 0 : approvals - names.length;
   const approve = named + Math.min(members, neededMembers);
-  const awaited = approve >= approvals ? [] : names.filter((name) => !ballots.has(name) && counts(name));
+  const undecided = approve >= approvals ? [] : names.filter((name) => !ballots.has(name));
+  const awaited = undecided.filter(approvalCounts(people, requesters, [...approvers, ...undecided]));
   return { approve, reject, awaited, awaitedMembers: Math.max(0, neededMembers - members) };
 }
 
@@ -131,9 +158,9 @@ export function membersText(count: number, teams: readonly string[]): string {
 export function settledByPeople(
   people: People,
   ballots: Ballots,
-  submitter: Submitter | undefined,
+  requesters: Requesters,
 ): 'approved' | 'rejected' | null {
-  const { approve, reject, awaited, awaitedMembers } = countPeople(people, ballots, submitter);
+  const { approve, reject, awaited, awaitedMembers } = countPeople(people, ballots, requesters);
   const canApprove = reject === 0 && approve + awaited.length + awaitedMembers >= people.approvals;
   if (!canApprove) return 'rejected';
   return approve >= people.approvals ? 'approved' : null;
@@ -145,7 +172,7 @@ export function outcomeNow({ spec, ballots, peopleBallots }: Votes): VoteOutcome
   const parts: VoteOutcome[] = [];
   if (hasFleet(spec)) parts.push(outcomeOf(tally(electorate, ballots, quorum)));
   if (panel !== undefined) parts.push(settledByPanel(panel, ballots) ?? 'expired');
-  if (people !== null) parts.push(settledByPeople(people, peopleBallots, spec.submitter) ?? 'expired');
+  if (people !== null) parts.push(settledByPeople(people, peopleBallots, spec) ?? 'expired');
   return (['rejected', 'expired'] as const).find((each) => parts.includes(each)) ?? 'approved';
 }
 
@@ -155,7 +182,7 @@ export function finalOutcome(votes: Votes, isAwaited: () => boolean): VoteOutcom
   const parts = [
     ...(hasFleet(votes.spec) ? [settledByFleet(votes, isAwaited)] : []),
     ...(panel === undefined ? [] : [settledByPanel(panel, votes.ballots)]),
-    ...(people === null ? [] : [settledByPeople(people, votes.peopleBallots, votes.spec.submitter)]),
+    ...(people === null ? [] : [settledByPeople(people, votes.peopleBallots, votes.spec)]),
   ];
   const isOver = parts.some((each) => each === 'rejected' || each === 'expired');
   const isAgreed = parts.every((each) => each === 'approved');

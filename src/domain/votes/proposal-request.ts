@@ -3,7 +3,7 @@ import type { People, ProposalOptions, ProposalSpec, Weighting } from '../base/p
 /** A validated request to open a proposal. */
 export interface ProposalRequest
   extends
-    Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer' | 'submitter' | 'asker'>,
+    Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer' | 'submitter' | 'sender' | 'asker'>,
     ProposalOptions {
   readonly quorum: number | null;
   readonly timeoutMs: number | null;

@@ -111,6 +111,7 @@ const flatRow = rowOf<ProposalSpec & Omit<Proposal, 'spec' | 'bytes'>>('a propos
   submitter: column.added(),
   awaitsElectorate: column.added(),
   asker: column.added(),
+  sender: column.added(),
 });
 
 // The reader takes every field that it does not name for a field of the spec.

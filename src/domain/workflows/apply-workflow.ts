@@ -62,6 +62,7 @@ import { bytesInSnapshot } from '../base/sizes.ts';
 import { noteCleanupWaits } from './cleanup-waits.ts';
 import { copiedFields } from '../base/message-fields.ts';
 import { countUndos } from './undos.ts';
+import { senderAfter } from './last-sender.ts';
 import { forgetUsedTries } from './used-tries.ts';
 
 /** A run whose step keeps failing keeps less of its history, so that 100,000 such runs fit into the default memory. */
@@ -121,6 +122,10 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
     if (event.late !== undefined) {
       durable.late = { name: event.late, attempt: task.attempt };
       if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
+    }
+    if (read !== undefined && (event.isActor ?? durable.isActor) !== true) {
+      const sender = senderAfter(state, task, read);
+      if (sender !== durable.lastSender) durable.lastSender = sender;
     }
     if (read !== undefined)
       for (const number of read)

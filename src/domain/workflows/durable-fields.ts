@@ -55,4 +55,6 @@ export const durableFields = {
   callDroppedAt: { stored: 'added', successor: 'drop', fresh: 'drop' },
   isUndone: { stored: 'added', successor: 'drop', fresh: 'drop' },
   index: { stored: 'added', successor: 'drop', fresh: 'drop' },
+  // The successor's payload may be the request that the message has made.
+  lastSender: { stored: 'added', successor: 'keep', fresh: 'keep' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

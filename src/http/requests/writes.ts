@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { formatFor } from '../../domain/base/format-table.ts';
 import { invalidField, renamed } from '../../domain/base/errors.ts';
 import type { Clock, Headers } from '../../ports.ts';
 import type { ReadReplica } from '../../runtime/reads/index.ts';
@@ -81,7 +82,10 @@ export function writesOf({ caller, readReplica, verifier, clock, freshKey }: Wri
   ): Promise<Answer<AnswerTo<V>>> => {
     const send = (isVerified: boolean): Promise<Answer<AnswerTo<V>>> =>
       caller.ask(operation, body, { ...options, headers: headersOf(request, key), isVerified });
-    const hasSubmitter = request.identity !== null && submittingSubjects.some((each) => each === operation);
+    // A leader of the previous release takes no proposal on the subject for verified requests.
+    const mayVerify = operation !== 'propose' || readReplica.state.format >= formatFor.requesters;
+    const hasSubmitter =
+      mayVerify && request.identity !== null && submittingSubjects.some((each) => each === operation);
     // A team counts on no other subject, so its ballot has no fallback.
     const isOfTeam = operation === 'vote' && 'team' in body;
     const answer = await (hasSubmitter && verifier !== null ? verifier(send) : send(isOfTeam));

@@ -354,7 +354,7 @@ const PeopleSchema = Closed({
   approvals: Count(
     'approvals required, of named people and members together; one rejection ends the proposal',
   ),
-  approve: Count("how many approvals count; a verified submitter's alone does not"),
+  approve: Count('how many approvals count; that of the verified submitter or the sender alone does not'),
   awaited: Texts('people who have not answered, while answers are needed'),
   awaitedMembers: Type.Optional(Count('with teams: how many more members must approve')),
   ballots: BallotsSchema('ballots of the people'),
@@ -432,6 +432,12 @@ export const ProposalViewSchema = Closed({
     ),
   ),
   submitter,
+  sender: Type.Optional(
+    Type.String({
+      description:
+        'verified sender of the last message that the asking task had read, unless that is the submitter',
+    }),
+  ),
   people: Nullable(
     PeopleSchema,
     'named approvers, counted separately from the electorate and tally; null if there are none',

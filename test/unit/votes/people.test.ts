@@ -236,8 +236,8 @@ test("the people's vote is settled exactly when no further ballot can change it,
           : mayBeApproved(said, approvals)
             ? null
             : 'rejected';
-        expect(settledByPeople(asked, said)).toBe(expected);
-        const { awaited } = countPeople(asked, said);
+        expect(settledByPeople(asked, said, {})).toBe(expected);
+        const { awaited } = countPeople(asked, said, {});
         if (expected === null) expect(awaited).toEqual(names.filter((name) => !said.has(name)));
         if (expected === 'approved') expect(awaited).toEqual([]);
       },

@@ -17,10 +17,10 @@ const oncall = { teams: ['oncall'] };
 const either = { people: ['alice', 'bob'], approvals: 1 };
 
 /** A ballot is `name`, `name/team`, and after a space any decision but `approve`. */
-function vote(deciders, submitter, ballots) {
+function vote(deciders, submitter, ballots, sender) {
   const fleet = new Harness();
   fleet.join('leader');
-  const request = { ...proposalRequest({ type: 'isolate', ...deciders }), submitter, asker };
+  const request = { ...proposalRequest({ type: 'isolate', ...deciders }), submitter, sender, asker };
   const { id } = openProposal(fleet, request, null);
   const codes = ballots.map((text) => {
     const [who, decision = 'approve'] = text.split(' ');
@@ -58,6 +58,23 @@ test("the command says that the submitter's approval is not counted", () => {
   decideBallot(fleet, { proposal: id, voter: 'alice', by: 'person', decision: 'approve', reason: null });
   expect(rendered(proposalText(proposalView(fleet.proposal(id))), false)).toMatch(/alice.*not counted/);
 });
+
+test.each([
+  [oncall, ['bob/oncall'], 'open'],
+  [oncall, ['bob/oncall', 'Bob/oncall'], 'open'],
+  [oncall, ['bob/oncall', 'alice/oncall'], 'approved'],
+  [oncall, ['bob/oncall', 'cy/oncall'], 'approved'],
+  [oncall, ['bob/oncall reject'], 'rejected'],
+  [either, ['alice'], 'open'],
+  [either, ['alice', 'bob'], 'approved'],
+  [either, ['alice abstain'], 'rejected'],
+  [{ people: ['bob'] }, ['bob'], 'approved'],
+])(
+  'if alice has submitted and bob has sent the last message, %j with %j is %s',
+  (deciders, ballots, outcome) => {
+    expect(vote(deciders, alice, ballots, 'bob')).toBe(outcome);
+  },
+);
 
 test('a name that is not verified excludes nobody', () => {
   expect(vote(either, { ...alice, isVerified: false }, ['alice'])).toBe('approved');

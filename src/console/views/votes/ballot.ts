@@ -1,5 +1,11 @@
 /** Predicts the effect of a ballot, using the fleet's own quorum rules. */
-import { finalOutcome, isLoneSubmitter, outcomeNow, type Votes } from '../../../domain/votes/people.ts';
+import {
+  approvalCounts,
+  finalOutcome,
+  needingSecond,
+  outcomeNow,
+  type Votes,
+} from '../../../domain/votes/people.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 import { foldAscii } from '../../../lib/parse/name.ts';
 
@@ -59,9 +65,11 @@ export function forecastOf(proposal: Proposal): readonly [string, string] {
   const missing = people === null ? 0 : people.approvals - people.approve;
   const needs = [
     ...(missing > 0 ? [`${missing === 1 ? 'One more person' : `${missing} more people`} must approve.`] : []),
-    ...(missing > 0 && loneSubmitterOf(proposal) !== null
-      ? [`It must be somebody other than ${loneSubmitterOf(proposal)}, who has submitted it.`]
-      : []),
+    ...(missing > 0 ? loneRequestersOf(proposal) : []).map((name) =>
+      name === proposal.sender
+        ? `The approval of ${name} alone does not count, since the task has asked after their message.`
+        : `It must be somebody other than ${name}, who has submitted it.`,
+    ),
     ...(panel === undefined ? [] : [panelText(panel)]),
     ...(proposal.awaits_electorate === true ? ['The vote waits for agents that can vote.'] : []),
   ];
@@ -70,13 +78,14 @@ export function forecastOf(proposal: Proposal): readonly [string, string] {
   return [needs.join(' '), `If no more ballots are cast, ${then}.`];
 }
 
-/** The submitter, if their own approval would not count. */
-export function loneSubmitterOf(proposal: Proposal): string | null {
-  const { people, submitter } = votesWith(proposal).spec;
-  if (people === null || submitter === undefined) return null;
-  const isAsked =
-    people.teams !== undefined || people.names.some((name) => isLoneSubmitter(people, submitter, name));
-  return isAsked && isLoneSubmitter(people, submitter, submitter.name) ? submitter.name : null;
+/** The submitter and the sender, if they may vote and their approval alone would not count. */
+export function loneRequestersOf(proposal: Proposal): string[] {
+  const { spec } = votesWith(proposal);
+  const { people } = spec;
+  if (people === null) return [];
+  const isAsked = (sender: string): boolean =>
+    people.teams !== undefined || !people.names.every(approvalCounts(people, { sender }, []));
+  return needingSecond(people, spec).filter(isAsked);
 }
 
 function panelText({ seats, needs, choices }: NonNullable<Proposal['panel']>): string {
@@ -112,7 +121,7 @@ interface Given {
 
 /** The proposal in the form that the quorum rules take, optionally with one more ballot. */
 function votesWith(
-  { electorate, quorum, people, ballots, panel, submitter, awaits_electorate: isLate }: Proposal,
+  { electorate, quorum, people, ballots, panel, submitter, sender, awaits_electorate: isLate }: Proposal,
   more?: Given,
 ): Votes {
   const [isPerson, isFleet] = [more?.voter.isAsked === true, more?.voter.isAsked === false];
@@ -123,6 +132,7 @@ function votesWith(
       quorum,
       people,
       ...(submitter && { submitter: { name: submitter.name, isVerified: submitter.is_verified } }),
+      ...(sender !== undefined && { sender }),
       ...(panel !== undefined && { panel: { ...panel, seats: panel.seats.map(({ seat }) => seat) } }),
     },
     ballots: byVoter(ballots, isFleet ? more : undefined),

@@ -10,7 +10,7 @@ import { isOwnName, session, whyNoBallot } from '../../state/session.ts';
 import { hrefOf } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
 import { BallotDoubt, confirmBallot } from './approval.tsx';
-import { consequenceOf, loneSubmitterOf, votersOf, type Decision, type Voter } from './ballot.ts';
+import { consequenceOf, loneRequestersOf, votersOf, type Decision, type Voter } from './ballot.ts';
 import { headingOfVote } from './subject.ts';
 
 const labels: Readonly<Record<Decision, string>> = {
@@ -157,9 +157,9 @@ function maySpeakFor({ name, isAsked }: Voter, who: Session | null): boolean {
 
 function whyNoVote(proposal: Proposal, who: Session | null): string {
   const name = who?.name ?? null;
-  const submitter = loneSubmitterOf(proposal);
-  if (submitter !== null && isOwnName(submitter))
-    return 'you have submitted this, so somebody else must approve it';
+  const own = loneRequestersOf(proposal).find(isOwnName);
+  if (own !== undefined)
+    return `you have ${own === proposal.sender ? 'asked for' : 'submitted'} this, so somebody else must approve it`;
   if (name === null && (proposal.people?.awaited_members ?? 0) > 0)
     return 'a member of a team needs a token or a sign-in';
   if (isVoterOnly.value) return 'no further ballot is needed from you';

@@ -121,7 +121,7 @@ function keptPlacesText({ keptPlaces }: FleetState, { spec, ballots }: Proposal)
 }
 
 function askedPeople(people: People, { spec, peopleBallots }: Proposal): AskedPeople {
-  const counted = countPeople(people, peopleBallots, spec.submitter);
+  const counted = countPeople(people, peopleBallots, spec);
   return {
     approve: counted.approve,
     approvals: people.approvals,

@@ -60,6 +60,8 @@ import { outcomes } from './outcomes-endpoint.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import { listLimits, removeLimit, setLimit } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
+import { withSubmitter } from '../../../domain/base/submitter.ts';
+import { submitterOf } from '../../../wire/subjects.ts';
 import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
 import { removeSource, seekSource } from './source-requests.ts';
 import { cancelReminder, send } from './send-endpoint.ts';
@@ -419,7 +421,11 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
     leader.requestQueue.reject(message, invalid(fields));
     return;
   }
-  const request = proposalRequest(body);
+  const submitter = submitterOf(leader.options.subjects, message);
+  const request = withSubmitter(
+    proposalRequest(body),
+    submitter?.isVerified === true ? submitter : undefined,
+  );
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.retention.freeCapacity(0);
   leader.requestQueue.decide(message, {

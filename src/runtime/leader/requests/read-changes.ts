@@ -381,7 +381,7 @@ function bytesOfCalls({ calls = [] }: TaskChanges): number {
 }
 
 /** Upper bound of what new tasks inherit of this one: each its group, version, submitter and `carried`, and a successor everything but the payload. */
-export function inheritedBytesOf(task: Task | undefined, changes: Changes): number {
+export function inheritedBytesOf(state: FleetState, task: Task | undefined, changes: Changes): number {
   if (task === undefined) return 0;
   const { children, starts, votes, successor, tags } = changes;
   if ((children ?? starts ?? changes.sends ?? votes ?? successor) === undefined) return 0;
@@ -396,7 +396,7 @@ export function inheritedBytesOf(task: Task | undefined, changes: Changes): numb
   const bytes =
     ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each +
     inheritedCarriedBytes(task, changes) +
-    inheritedSubmitterBytes(task, changes) +
+    inheritedSubmitterBytes(state, task, changes) +
     ofAsker;
   if (successor === undefined) return bytes;
   return (

@@ -321,9 +321,7 @@ function ballotWords({ spec, ballots, peopleBallots }: NamedProposal, namesSilen
     return count === 0 ? [] : [`${count} ${decision}`];
   });
   const people =
-    spec.people === null
-      ? []
-      : awaitedPeople(spec.people, countPeople(spec.people, peopleBallots, spec.submitter));
+    spec.people === null ? [] : awaitedPeople(spec.people, countPeople(spec.people, peopleBallots, spec));
   const silent = [...people, ...votersOf(spec).flatMap(({ id }) => (ballots.has(id) ? [] : id))];
   if (namesSilent && silent.length > 0) parts.push(`no ballot from ${namesAndRest(silent)}`);
   return parts.length === 0 ? null : clipped(parts.join(', '));

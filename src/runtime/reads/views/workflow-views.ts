@@ -303,9 +303,7 @@ function taskDetails(task: Task): Details {
 
 function voteDetails({ spec, status, ballots, peopleBallots, openedAt, decidedAt }: Proposal): Details {
   const people =
-    spec.people === null
-      ? []
-      : awaitedPeople(spec.people, countPeople(spec.people, peopleBallots, spec.submitter));
+    spec.people === null ? [] : awaitedPeople(spec.people, countPeople(spec.people, peopleBallots, spec));
   const voters = votersOf(spec)
     .map(({ id }) => id)
     .filter((id) => !ballots.has(id));
