@@ -40,7 +40,10 @@ test('a schedule runs once for one key, on any server and after the window of re
     headers: { 'Idempotency-Key': '"k"' },
   });
   expect(again.body['task_id']).toBe(first['task_id']);
-  expect((await write('schedules/yearly/run', 'other')).body['task_id']).not.toBe(first['task_id']);
+  expect(await write('schedules/yearly/run', 'other')).toMatchObject(problemLike(409, 'CONFLICT'));
+  const { body: forced } = await write('schedules/yearly/run', 'other', { json: { force: true } });
+  expect(forced['task_id']).toEqual(expect.not.stringContaining(String(first['task_id'])));
+  expect(forced).toHaveProperty('task_id');
   expect(await write('schedules/yearly/run', 'k', { json: { reason: 'x' } })).toMatchObject(
     problemLike(409, 'CONFLICT'),
   );

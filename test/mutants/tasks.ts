@@ -3,6 +3,16 @@ import { of, type Mutant } from './mutant.ts';
 
 export const tasks: readonly Mutant[] = [
   {
+    breaks: 'a manual run of a schedule overlaps an open one',
+    file: 'src/domain/schedules/overlap.ts',
+    find: 'if (!wouldOverlap(state, schedule)) return undefined;',
+    replace: 'return undefined;',
+    tests: of(
+      'simulation/schedules/schedule-guards',
+      'a manual run is refused beside an open one, unless it is forced or the schedule has overlap',
+    ),
+  },
+  {
     breaks: 'an agent takes work that is meant for another incarnation',
     rules: [7],
     file: 'src/runtime/agent/inbox.ts',

@@ -31,6 +31,24 @@ def test_a_schedule_is_set_run_replaced_and_removed(app, serve, fleet):
     assert (fleet.schedules(), result(fleet.submit(nightly, verdict))) == ([], ("Rejected", None))
 
 
+def test_a_manual_run_beside_an_open_one_needs_force(app, serve, fleet):
+    @app.workflow()
+    async def waiting(ctx):
+        await ctx.receive("go")
+
+    serve()
+    fleet.schedule("waiting", waiting, every=86_400)
+    first = fleet.run_schedule("waiting")
+    with pytest.raises(conclave.ConclaveError, match=first.id) as refusal:
+        fleet.run_schedule("waiting")
+    assert refusal.value.code == "CONFLICT"
+    second = fleet.run_schedule("waiting", force=True)
+    assert second.id != first.id
+    fleet.unschedule("waiting")
+    for run in (first, second):
+        run.cancel()
+
+
 @pytest.mark.parametrize(
     ("options", "field"),
     [

@@ -49,6 +49,7 @@ export function addRunSchedule(program: Command): void {
     .command('run-schedule')
     .description("submit a schedule's task now; no tick moves")
     .argument('<name>', 'name of the schedule', name('name', 'type'))
+    .option('--force', 'run it beside an open run, although the schedule has no overlap')
     .action(onFleet(run));
 }
 
@@ -73,8 +74,12 @@ async function remove({ fleet, print }: Connected, named: string): Promise<void>
   print({ name: named, state: 'removed' }, () => `schedule ${named} is removed`);
 }
 
-async function run({ fleet, print }: Connected, named: string): Promise<void> {
-  const { id } = await fleet.runSchedule(named);
+async function run(
+  { fleet, print }: Connected,
+  named: string,
+  { force }: { readonly force?: true },
+): Promise<void> {
+  const { id } = await fleet.runSchedule(named, { ...(force && { force }) });
   print({ id }, () => id);
 }
 

@@ -33,6 +33,12 @@ export function wouldOverlap(state: FleetState, schedule: Schedule): boolean {
   return !overlap && state.openRuns.has(name) && passableRunOf(state, schedule)?.status !== 'suspended';
 }
 
+/** The latest open task that a new run of the schedule must not overlap, if any. */
+export function overlappedRunOf(state: FleetState, schedule: Schedule): TaskId | undefined {
+  if (!wouldOverlap(state, schedule)) return undefined;
+  return openRunsOf(state, schedule.name).reduce((a, b) => (a.ordinal > b.ordinal ? a : b)).spec.id;
+}
+
 /** Whether this diverged task must not be offered now. */
 export function awaitsLaterRun(state: FleetState, id: TaskId): boolean {
   const task = state.tasks.get(id);

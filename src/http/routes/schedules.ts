@@ -124,8 +124,9 @@ export function addScheduleRun(app: FastifyInstance, { reads, writes, freshKey }
     ...(RunScheduleSchema.properties.reason as object as JsonSchema),
     description: 'recorded in the ledger',
   };
+  const force = RunScheduleSchema.properties.force as object as JsonSchema;
   const submitted = exactly({ task_id: { type: 'string', description: 'id of the task' }, as_of: asOf });
-  app.post<Named & { Body?: { readonly reason?: string } | null }>(
+  app.post<Named & { Body?: { readonly reason?: string; readonly force?: boolean } | null }>(
     `${path}/:name/run`,
     writing('operate', {
       operationId: 'runSchedule',
@@ -133,7 +134,7 @@ export function addScheduleRun(app: FastifyInstance, { reads, writes, freshKey }
       summary: "Submit a schedule's task now; no tick moves",
       params,
       body: {
-        anyOf: [someOf({ reason }), { type: 'null' }],
+        anyOf: [someOf({ reason, force }), { type: 'null' }],
         examples: [{ reason: 'the last run failed' }],
       },
       response: { 200: answers('the task is stored', submitted), ...problems(404, 409) },

@@ -209,8 +209,8 @@ class Fleet(_Twin):
     def find[R](self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
         return Run(self._thread, self._thread.wait(self._twin.find(type, name)))
 
-    def run_schedule[R](self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
-        return Run(self._thread, self._thread.wait(self._twin.run_schedule(name, type)))
+    def run_schedule[R](self, name: str, type: TaskType[Any, R] | None = None, *, force: bool = False) -> Run[R]:
+        return Run(self._thread, self._thread.wait(self._twin.run_schedule(name, type, force=force)))
 
     def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:
         return Recipient(self._thread, self._twin.named(type, name, or_start=or_start))

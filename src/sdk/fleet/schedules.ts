@@ -6,7 +6,7 @@ import { removedSince, type ScheduleView } from '../../wire/messages/schedules.t
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
 import { PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
-import type { OrderOptions } from '../options/calls.ts';
+import type { OrderOptions, RunScheduleOptions } from '../options/calls.ts';
 import { taskWith } from '../requests/request-defaults.ts';
 import type { TaskHandle, TaskInput } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
@@ -97,9 +97,9 @@ async function withLargePayload(reader: ValueReader, view: ScheduleView): Promis
 export async function runSchedule(
   session: FleetSession,
   name: string,
-  options: OrderOptions,
+  options: RunScheduleOptions,
 ): Promise<TaskHandle> {
-  checkNames(options, { reason: true });
+  checkNames(options, { reason: true, force: true });
   const { id } = await session.caller.call('runSchedule', { name, key: session.random.id(), ...options });
   return taskHandle(session, id, null);
 }

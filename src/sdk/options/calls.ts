@@ -31,3 +31,9 @@ export interface CallOptions {
   /** How long this call keeps retrying. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 }
+
+/** Options of `runSchedule`. */
+export interface RunScheduleOptions extends OrderOptions {
+  /** Runs it beside an open run, although the schedule has no `overlap`. Default false. */
+  readonly force?: boolean;
+}

@@ -53,7 +53,14 @@ export const SetScheduleSchema = Closed({
   task: Type.Optional(SubmittedTaskSchema),
 });
 
-export const RunScheduleSchema = Closed({ name: TypeName, reason, key });
+export const RunScheduleSchema = Closed({
+  name: TypeName,
+  force: Type.Optional(
+    Type.Boolean({ description: 'run it beside an open run, although the schedule has no overlap' }),
+  ),
+  reason,
+  key,
+});
 export type RunScheduleMessage = Static<typeof RunScheduleSchema>;
 
 export const SchedulesSchema = Closed({

@@ -42,7 +42,7 @@ export function keepScheduling(
     if (dice < 0.4) return client.schedule(name, null);
     if (dice < 0.5) return client.pause(`schedule:${name}`);
     if (dice < 0.7) return client.resume(`schedule:${name}`);
-    if (dice < 0.8) return client.runSchedule(name);
+    if (dice < 0.8) return client.runSchedule(name, { force: true });
     world.ledger(fleet.name).skewClock(pick(SKEWS_MS));
     return client.schedules();
   };

@@ -34,15 +34,19 @@ export function SchedulePanel({ name }: { readonly name: string }) {
   const now = shownAt.value;
   const ownZone = schedule.timezone ?? zone;
   const pause = SCHEDULE_PREFIX + name;
+  const open = schedule.overlap ? undefined : schedule.runs.findLast((each) => each.ended_at === null);
+  const force = open !== undefined;
   const run = (): void =>
     ask({
       title: `Run ${name} now?`,
-      detail: `This submits one ${type} task, even if the previous one is still open. No tick moves.`,
-      yes: 'Submit the task',
+      detail: force
+        ? `Its run ${open.task_id} is still open. A second one may do the same work twice. No tick moves.`
+        : `This submits one ${type} task. No tick moves.`,
+      yes: force ? 'Run it beside the open one' : 'Submit the task',
       no: 'Go back',
-      isGrave: false,
-      command: `conclave run-schedule ${name}`,
-      act: (change) => change('POST', `${path}/run`, {}),
+      isGrave: force,
+      command: `conclave run-schedule ${name}${force ? ' --force' : ''}`,
+      act: (change) => change('POST', `${path}/run`, force ? { force } : {}),
     });
   return (
     <Panel
