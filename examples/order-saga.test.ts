@@ -1,7 +1,7 @@
 /** An order that can fail or be cancelled at any moment. Each payment ends in a shipment or a refund, never both. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { ConclaveError, defineWorkflow } from 'conclave';
+import { ConclaveError, defineWorkflow, DoNotRetry } from 'conclave';
 import { simulateFleet, type SimulationOptions } from 'conclave/testing';
 
 const MINUTE = 60_000;
@@ -10,17 +10,22 @@ const DAY = 86_400_000;
 /** Stands for a warehouse and a bank. Each call is safe to repeat. */
 class Shop {
   readonly effects = new Set<string>();
-  /** The call that fails. */
+  /** The call that fails, and the one that is refused. */
   down = '';
+  refused = '';
   packing = (): Promise<unknown> => Promise.resolve();
   reserve = (_order: string): void => this.#do('reserve');
   release = (_order: string): void => this.#do('release');
   refund = (charge: string): void => this.#do(`refund ${charge}`);
   ship = (_order: string, charge: string): Promise<void> =>
-    this.packing().then(() => this.#do(`ship ${charge}`));
+    this.packing().then(() => {
+      if (this.effects.has(`refund ${charge}`)) throw new DoNotRetry('its payment is refunded');
+      return this.#do(`ship ${charge}`);
+    });
   hasShipped = (charge: string): boolean => this.effects.has(`ship ${charge}`);
 
   #do(effect: string): void {
+    if (effect === this.refused) throw new DoNotRetry(`${effect} is refused`);
     if (effect === this.down) throw new Error(`${effect} is down`);
     this.effects.add(effect);
   }
@@ -31,18 +36,11 @@ beforeEach(() => void (shop = new Shop()));
 const order = defineWorkflow('order', {
   messages: z.object({ type: z.literal('paid'), charge: z.string() }),
 });
-const orderHandler = order.handle(async ({ id }, { step, receive }) => {
-  let isShipped = false;
-  try {
-    await step('reserve', () => shop.reserve(id));
-    const paid = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
-    if (paid === null) return 'not paid';
-    await step('ship', () => shop.ship(id, paid.charge));
-    isShipped = true;
-    return 'shipped';
-  } finally {
-    if (!isShipped) await step('release', () => shop.release(id), { cancellable: false });
-  }
+const orderHandler = order.handle(async ({ id }, { step, receive, undoAll }) => {
+  await step('reserve', () => shop.reserve(id), { undo: () => shop.release(id) });
+  const paid = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
+  if (paid === null) return undoAll();
+  await step('ship', () => shop.ship(id, paid.charge), { commits: true });
 });
 
 const payment = defineWorkflow('payment', { payload: z.object({ name: z.string(), charge: z.string() }) });
@@ -87,9 +85,9 @@ describe.each([{ seed: 1 }, { seed: 2, crashes: 0.3 }, { seed: 3, crashes: 0.3 }
     expect([...shop.effects]).toEqual(['reserve', 'release', 'refund a']);
   });
 
-  test('a failed shipment is undone, and a later payment is refunded too', async () => {
+  test('a refused shipment is undone, and a later payment is refunded too', async () => {
     const { place, settle } = await shopOf(options);
-    shop.down = 'ship a';
+    shop.refused = 'ship a';
     await place();
     await settle('a');
     await settle('b');
@@ -117,6 +115,17 @@ describe.each([{ seed: 1 }, { seed: 2, crashes: 0.3 }, { seed: 3, crashes: 0.3 }
     expect([await settle('a'), await task.status()]).toEqual(['kept', 'completed']);
     expect([...shop.effects]).toEqual(['reserve', 'ship a']);
   });
+});
+
+test('an order that has failed in an outage is not shipped after its refund', async () => {
+  const { fleet, place, settle } = await shopOf({ seed: 1 });
+  shop.down = 'ship a';
+  const task = await place();
+  await settle('a');
+  shop.down = '';
+  await fleet.retry(task.id);
+  await task.outcome();
+  expect([...shop.effects].filter((effect) => effect !== 'release')).toEqual(['reserve', 'refund a']);
 });
 
 test('a refund that has failed can be retried', async () => {

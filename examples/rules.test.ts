@@ -58,14 +58,9 @@ test('an order is charged once and refunded if it is cancelled, although the ban
   const ship = vi.fn((_id: string) => null);
   const order = defineWorkflow('order', { payload: z.string() });
   const handler = order.handle(async ({ payload: id }, { step, receive }) => {
-    await step('charge', () => charge(`charge-${id}`));
-    try {
-      await receive('packed', { type: 'packed' });
-      await step('ship', () => ship(id));
-    } catch (error) {
-      await step('refund', () => refund(`refund-${id}`));
-      throw error;
-    }
+    await step('charge', () => charge(`charge-${id}`), { undo: () => refund(`refund-${id}`) });
+    await receive('packed', { type: 'packed' });
+    await step('ship', () => ship(id), { commits: true });
   });
   const { fleet, pass } = await fleetOf(handler);
   const place = async (id: string) => {

@@ -17,17 +17,15 @@ test('a saga that cannot ship refunds once, and fails', async () => {
   const effects: string[] = [];
   const charge = (_order: unknown, _key: string) => effects.push('charge');
   const refund = (_order: unknown, _key: string) => effects.push('refund');
-  const ship = (_order: unknown) => Promise.reject(new Error('503 from the carrier'));
+  const ship = (_order: unknown) =>
+    Promise.reject(Object.assign(new Error('no such address'), { status: 422 }));
   const order = { id: 17 };
   const booking = defineWorkflow('order');
   const saga = booking.handle(async (_, { step }) => {
-    await step('charge', () => charge(order, `charge-${order.id}`));
-    try {
-      await step('ship', () => ship(order));
-    } catch (error) {
-      await step('refund', () => refund(order, `refund-${order.id}`));
-      throw error;
-    }
+    await step('charge', () => charge(order, `charge-${order.id}`), {
+      undo: () => refund(order, `refund-${order.id}`),
+    });
+    await step('ship', () => ship(order), { commits: true });
   });
   const { fleet } = await fleetOf(saga);
   expect((await (await fleet.submit({ type: 'order' })).outcome()).status).toBe('failed');
@@ -100,16 +98,13 @@ test('a quote that takes a day times out', async () => {
 
 test('a rented machine is destroyed after a cancellation', async () => {
   const machines = new Set<string>();
-  const create = () => (machines.add('vm-1'), 'vm-1');
+  const create = (machine: string) => void machines.add(machine);
   const destroy = (machine: string) => machines.delete(machine);
   const rent = defineWorkflow('rent', { cleanupMs: HOUR });
-  const renter = rent.handle(async (_, { step, sleep }) => {
-    const machine = await step('create', create);
-    try {
-      await sleep('use', DAY);
-    } finally {
-      await step('destroy', () => destroy(machine), { cancellable: false });
-    }
+  const renter = rent.handle(async ({ id }, { step, sleep, undoAll }) => {
+    await step('create', () => create(id), { undo: () => destroy(id) });
+    await sleep('use', DAY);
+    await undoAll();
   });
   const { fleet, pass } = await fleetOf(renter);
   const task = await fleet.submit(rent);

@@ -9,17 +9,15 @@ const purchase = defineWorkflow('purchase', {
   result: z.string(),
 });
 
-const handler = purchase.handle(async ({ payload }, { step, receive }) => {
-  try {
-    await step('reserve', () => console.log(`reserving ${payload.item}`));
-    const payment = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
-    if (payment === null) return 'not paid';
-    await step('ship', () => console.log(`shipping ${payload.item}`));
-    return 'shipped';
-  } catch (error) {
-    await step('release', () => console.log('releasing it'));
-    throw error;
+const handler = purchase.handle(async ({ payload: { item } }, { step, receive, undoAll }) => {
+  await step('reserve', () => console.log(`reserving ${item}`), { undo: () => console.log('releasing it') });
+  const payment = await receive('payment', { type: 'paid', timeoutMs: 3 * DAY });
+  if (payment === null) {
+    await undoAll();
+    return 'not paid';
   }
+  await step('ship', () => console.log(`shipping ${item}`), { commits: true });
+  return 'shipped';
 });
 
 const agent = await joinFleet({ servers: process.env['NATS_URL'], id: 'purchases', tasks: [handler] });

@@ -10,10 +10,12 @@ import { noPositionalStepName } from './rules/no-positional-step-name.ts';
 import { noReplacedSignal } from './rules/no-replaced-signal.ts';
 import { noResourceAcrossWait } from './rules/no-resource-across-wait.ts';
 import { noSharedStepName } from './rules/no-shared-step-name.ts';
+import { noSkippedCleanup } from './rules/no-skipped-cleanup.ts';
 import { noStepInForEach } from './rules/no-step-in-for-each.ts';
 import { noStepInTransaction } from './rules/no-step-in-transaction.ts';
 import { noSwallowedCancellation } from './rules/no-swallowed-cancellation.ts';
 import { noTimerOutsideStep } from './rules/no-timer-outside-step.ts';
+import { noUndeclaredEffect } from './rules/no-undeclared-effect.ts';
 import { noUnstableSchema } from './rules/no-unstable-schema.ts';
 import { noUnstableValue } from './rules/no-unstable-value.ts';
 import { noUnusedContinuation } from './rules/no-unused-continuation.ts';
@@ -48,10 +50,12 @@ const rules = {
   'no-replaced-signal': noReplacedSignal,
   'no-resource-across-wait': noResourceAcrossWait,
   'no-shared-step-name': noSharedStepName,
+  'no-skipped-cleanup': noSkippedCleanup,
   'no-step-in-for-each': noStepInForEach,
   'no-step-in-transaction': noStepInTransaction,
   'no-swallowed-cancellation': noSwallowedCancellation,
   'no-timer-outside-step': noTimerOutsideStep,
+  'no-undeclared-effect': noUndeclaredEffect,
   'no-unstable-schema': noUnstableSchema,
   'no-unstable-value': noUnstableValue,
   'no-unused-continuation': noUnusedContinuation,

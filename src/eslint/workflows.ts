@@ -41,10 +41,23 @@ export interface ContextReach {
 
 const waits = ['sleep', 'receive', 'accept', 'call', 'ask', 'request', 'outcome'];
 const recorded = ['step', 'start', 'send', 'cancel', 'cancelReminder', ...waits];
-const distinctiveOptions = ['retries', 'backoff', 'retryAfter', 'cancellable', 'atMostOnce'];
+const distinctiveOptions = [
+  'retries',
+  'backoff',
+  'retryAfter',
+  'cancellable',
+  'atMostOnce',
+  'undo',
+  'commits',
+];
 
 export function isWait({ kind }: RecordedCall): boolean {
   return waits.includes(kind);
+}
+
+/** Whether it takes `undo` and `commits`. */
+export function isEffect({ kind }: RecordedCall): boolean {
+  return ['step', 'call', 'request', 'send', 'start'].includes(kind);
 }
 
 export class Workflows {
@@ -124,11 +137,43 @@ export class Workflows {
   }
 
   /** An option of a step or wait, if it is written in this file. */
-  optionOf({ kind, call }: RecordedCall, name: string): Node | undefined {
-    const index = { receive: 1, accept: 1, cancelReminder: 3, send: 3, request: 3 }[kind] ?? 2;
-    const options = call.arguments[index];
+  optionOf(recorded: RecordedCall, name: string): Node | undefined {
+    const options = optionsOf(recorded);
     return options && propertyOf(this.file.valueOf(options), name);
   }
+
+  /** False only if its options are written out in this file, and lack this one. */
+  mayHaveOption(recorded: RecordedCall, name: string): boolean {
+    const options = optionsOf(recorded);
+    const isSpread = recorded.call.arguments.some(({ type }) => type === 'SpreadElement');
+    return isSpread || (options !== undefined && this.file.mayHave(options, name));
+  }
+
+  /** Whether it is certain to have an undo. */
+  hasUndo(recorded: RecordedCall): boolean {
+    const undo = this.optionOf(recorded, 'undo');
+    return (
+      undo !== undefined && !['Literal', 'ConditionalExpression', 'LogicalExpression'].includes(undo.type)
+    );
+  }
+
+  /** Whether a cancellation lets this handler clean up. A method is not cancelled. */
+  mayCleanUp({ entry: { definition } }: ContextReach): boolean {
+    const [, options] = definition?.arguments ?? [];
+    return !this.isMethod(definition) && (options === undefined || !this.file.mayHave(options, 'cleanup'));
+  }
+
+  /** Whether this call defines an actor. */
+  isMethod(definition: CallExpression | undefined): boolean {
+    return (
+      definition !== undefined &&
+      /^(?:define|declare)Actor$/.test(this.file.exportedNameOf(definition.callee))
+    );
+  }
+}
+
+function optionsOf({ kind, call }: RecordedCall): Node | undefined {
+  return call.arguments[{ receive: 1, accept: 1, cancelReminder: 3, send: 3, request: 3 }[kind] ?? 2];
 }
 
 function reachOf(entry: ContextEntry, file: LintedFile): ContextReach {

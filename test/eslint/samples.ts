@@ -10,7 +10,7 @@ export interface Sample {
 
 const inHandler = (body) =>
   `import { MAILS, BY_ID } from './lists.js';
-  defineWorkflow('work', { ...options, values: 'json' }).handle(async (task, { step, sleep, call, receive, signal, now, uuid, continueAsNew }) => { const { payload, attempt } = task; ${body}\n});`;
+  defineWorkflow('work', { ...options, values: 'json' }).handle(async (task, { step, sleep, call, receive, signal, now, uuid, continueAsNew, commit, undoAll }) => { const { payload, attempt } = task; ${body}\n});`;
 
 const modules = (rules, codes, isTypeScript = false): Sample[] =>
   codes.map((code) => ({ title: code, code, rules, isTypeScript }));
@@ -21,6 +21,10 @@ const bodies = (rule, wrong, right): Sample[] =>
     ...sample,
     code: inHandler(sample.code),
   }));
+
+/** The options of `inHandler` might switch the cleanup off. */
+const cancellableBodies: typeof bodies = (...lists) =>
+  bodies(...lists).map((sample) => ({ ...sample, code: sample.code.replace('...options, ', '') }));
 
 export const page = blocksByHeading(textOf('docs/reference/eslint.md'), 'js');
 
@@ -105,9 +109,50 @@ const recognition = [
 
 const debit = `await step('debit', () => c.query(sql));`;
 
+const hold = 'await step("hold", a, { undo: () => release() })';
+
 export const samples: readonly Sample[] = [
   ...documented,
   ...recognition,
+  ...bodies(
+    'no-undeclared-effect',
+    [
+      `${hold}; await call("pack", t); await commit()`,
+      `${hold}; if (payload) return 1; await commit()`,
+      `${hold}; await step("mail", m, { undo: false })`,
+      `${hold}; return continueAsNew(1)`,
+      `await commit(); ${hold}; await sleep("s", 5)`,
+      'await Promise.all(payload.map((id) => step(id, a, { undo }))); await step("b", b); await commit()',
+      `${hold}; if (payload) { await commit(); return 1 } await step("b", b); await undoAll()`,
+    ],
+    [
+      `await step("load", a); ${hold}; await step("ship", b, { commits: true }); await step("mail", m); return 1`,
+      `${hold}; if (payload) return undoAll(); return step("ship", b, { commits: true })`,
+      `${hold}; await undoAll(); await step("sorry", m)`,
+      `${hold}; await step("b", b, options)`,
+      `${hold}; await step("b", () => step("inner", c), { commits: true })`,
+      `${hold}; await finish({ step }); return 1`,
+      `const finish = () => commit(); ${hold}; await finish(); return 1`,
+      `try { ${hold} } catch (error) { if (error.status !== 402) throw error; return 'declined' } await commit()`,
+      `if (payload) { ${hold}; await commit() } else await step("b", b)`,
+      `${hold}; throw new DoNotRetry("no")`,
+      `${hold}; await step("b", b, { undo: false }).catch(log); await step("c", c, { commits: true })`,
+    ],
+  ),
+  ...modules([], [`defineActor('a', { methods: { async m({ step }) { ${hold}; await step("b", b) } } })`]),
+  ...cancellableBodies(
+    'no-skipped-cleanup',
+    [
+      'try { await step("a", a) } catch (error) { await step("x", x); await step("y", y); throw error }',
+      'try { await step("a", a) } catch (error) { for (const id of payload) await step(`x${id}`, x); throw error }',
+      'try { await step("a", a) } finally { if (payload) await call("x", x) }',
+    ],
+    [
+      'try { await step("a", a) } catch (error) { await step("x", x); await step("y", y, { cancellable: false }); throw error }',
+      'try { await step("a", a) } catch (error) { if (payload) await step("x", x); else await step("y", y); throw error }',
+      'try { await step("a", a) } finally { await step("x", x, { cancellable: false }) }',
+    ],
+  ),
   ...bodies(
     'no-constant-name-in-loop',
     [
@@ -444,7 +489,7 @@ export const samples: readonly Sample[] = [
       `defineWorkflow('a').handle((_, { step }) => step('a', a).catch(() => step('b', b)))`,
       `defineWorkflow('a').handle(async (_, { step }) => { try { await step('a', a) } catch { await step('b', b); return 1 } await step('c', c) })`,
       `defineWorkflow('a').handle(async (_, { step }) => { try { await step('a', a) } catch (error) { if (!isBusy(error)) throw error } await step('c', c) })`,
-      `defineWorkflow('a').handle(async (_, { step }) => { try { await step('a', a) } finally { await step('b', b).catch(() => null); await step('c', c) } })`,
+      `defineWorkflow('a').handle(async (_, { step }) => { try { await step('a', a) } catch (error) { await step('b', b).catch(() => null); await step('c', c, { cancellable: false }); throw error } })`,
       `defineWorkflow('a').handle(async (_, { step }) => { await step('a', a, { cancellable: false }).catch(() => null); await step('b', b) })`,
       `defineWorkflow('a').handle(async (_, { step }) => { for (const id of ids) await step(\`a-\${id}\`, a).catch(() => null) })`,
       `defineWorkflow('a').handle((_, { step }) => step('a', () => a().catch(() => step('b', b))))`,

@@ -18,15 +18,16 @@ export const noSwallowedCancellation = ruleOf(
       'This also catches a cancellation, after which {{next}} still runs. Rethrow what you do not expect, as in `if (error instanceof Cancelled) throw error`.',
   },
   (workflows) =>
-    workflows.reaches.flatMap(({ entry: { definition, fn }, calls }) => {
+    workflows.reaches.flatMap((reach) => {
       const { file } = workflows;
-      const [, options] = definition?.arguments ?? [];
-      const isActor = definition !== undefined && file.exportedNameOf(definition.callee) === 'defineActor';
-      if (isActor || (options !== undefined && file.mayHave(options, 'cleanup'))) return [];
+      const { entry, calls } = reach;
+      // In a run with undos, every later step throws `Cancelled` again.
+      if (!workflows.mayCleanUp(reach) || calls.some((each) => workflows.hasUndo(each))) return [];
       const cancellable = calls.filter((each) => isCancellable(each, workflows));
       return cancellable.flatMap(({ call }) => {
         const caught = catchAround(call);
-        if (caught === undefined || mayRethrow(caught.handler, file) || endsHandler(caught, fn)) return [];
+        if (caught === undefined || mayRethrow(caught.handler, file) || endsHandler(caught, entry.fn))
+          return [];
         const next = cancellable.find((each) => follows(each.call, caught.whole, file));
         return next === undefined
           ? []
