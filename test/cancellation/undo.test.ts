@@ -263,6 +263,22 @@ describe('an undo', () => {
     expect([...new Set(s.effects)]).toEqual(['2:part 2', '0:part 0']);
   });
 
+  test('of a call finds its children in a handler that was parked', async () => {
+    const s = await sagas();
+    const part = defineWorkflow('part');
+    const task = await s.begin(
+      async (_, { step, call, sleep }) => {
+        for (let i = 0; i < 100; i += 1) await step(`plan-${i}`, () => i);
+        await sleep('first', SECOND);
+        await call('part', part.task(), { undo: ({ result }) => s.note(`-${result}`) });
+        await sleep('second', SECOND);
+        await step('ship', soldOut, { commits: true });
+      },
+      { others: [part.handle(() => 'seat')] },
+    );
+    expect(await s.after(task)).toBe('failed -seat');
+  });
+
   test('of a request, a send and a start may itself send, and a rejected request has none', async () => {
     const s = await sagas();
     const wallet = defineActor('wallet', {
@@ -310,6 +326,16 @@ describe('a commit', () => {
     const s = await sagas();
     const unlock = ({ attempt }) => (attempt < 5 ? rejects(errors.refused())() : s.note('unlock'));
     expect(await s.cancel(await s.begin(rental(s, unlock)), HOUR)).toBe('cancelled unlock bill');
+  });
+
+  test('in a run without undos leaves a catch its rules, and never begins after Cancelled', async () => {
+    const s = await sagas();
+    const task = await s.begin(async (_, { step }) => {
+      await step('charge', s.act('charge', 10 * SECOND));
+      await step('ship', s.act('ship'), { commits: true }).catch(() => step('refund', s.act('refund')));
+      await step('unlock', s.act('unlock'), { commits: true });
+    });
+    expect(await s.cancel(task)).toBe('cancelled charge refund');
   });
 
   test('that is refused runs the undos', async () => {

@@ -42,8 +42,8 @@ export const undos: readonly Mutant[] = [
   {
     breaks: 'a run with undos swallows Cancelled',
     file: 'src/sdk/steps/journal/cancellation.ts',
-    find: 'if (this.isInSaga) return this.#begunInSaga(operation, saved);',
-    replace: '',
+    find: "if (this.isInSaga || roleOf(operation) === 'commits')",
+    replace: "if (roleOf(operation) === 'commits')",
     tests: test('cannot swallow Cancelled, and needs attention for an undeclared effect'),
   },
   {

@@ -214,7 +214,7 @@ export class GracefulCancellation {
       return this.#cleaningUp(operation, this.#branchOf(previous) ?? operation);
     }
     if (operation.isShielded) return 'runs';
-    if (this.isInSaga) return this.#begunInSaga(operation, saved);
+    if (this.isInSaga || roleOf(operation) === 'commits') return this.#begunInSaga(operation, saved);
     if (this.isCleanup(cause)) return this.#begunAfterCancelled(operation, saved, cause, previous);
     const isAfterFailure =
       previous?.hasFailed === true && !previous.wasInterrupted && mayCompensate(operation);
@@ -356,7 +356,7 @@ export class GracefulCancellation {
     return new Cancelled(this.#attempt.cancellation?.isExpiry ?? false);
   }
 
-  /** After a `Cancelled`, only work with `cancellable: false` begins, and none that would need an undo. */
+  /** After a `Cancelled`, only work with `cancellable: false` begins, and none that has an undo or commits. */
   #begunInSaga(operation: Operation, saved: SavedValue | undefined): Fate {
     if (this.#informed === null) return 'runs';
     const isExempt = operation.behaviour.cancellable === false && (roleOf(operation) ?? 'none') === 'none';

@@ -12,7 +12,7 @@ export interface CallRejection {
 export interface UndoRule {
   /** An undo is due if the work ends badly, or may become so. */
   readonly hasPending: boolean;
-  /** A step with `undo` or `commits` has been declared, and no commit has succeeded since. */
+  /** A step with `undo` has been declared, and no commit has succeeded since. */
   readonly isInSaga: boolean;
   /** The operation that begins now is an undo. */
   readonly isBeginningUndo: boolean;

@@ -92,7 +92,7 @@ export class Undos implements UndoRule {
   }
 
   get isInSaga(): boolean {
-    return this.#declared.size > 0 || this.#commit !== undefined;
+    return this.#declared.size > 0;
   }
 
   /** The operations whose undo is due, or may become so. A message that a method still holds is discarded instead. */
@@ -283,7 +283,8 @@ export class Undos implements UndoRule {
       if (running !== null && running.state !== 'abandoned')
         announceTry(journal, each, (running.try?.number ?? 1) - 1);
     }
-    if (journal.outbox.blocksEffects && this.isInSaga) void journal.outbox.flush();
+    if (journal.outbox.blocksEffects && (this.isInSaga || this.#commit !== undefined))
+      void journal.outbox.flush();
   }
 
   #takesRejection(): boolean {
