@@ -177,11 +177,20 @@ test('an undo that fails fails the actor, and a retry continues the undos', asyn
   };
   const { fleet, id, seen, stored, pass } = await calling(method);
   expect([(await stored()).status, seen]).toEqual(['failed', ['hold', 'reserve', 'undo hold 1']]);
-  await expect(fleet.retry(id, { skip: true })).rejects.toMatchObject({ code: 'CONFLICT' });
+  await expect(fleet.retry(id, { from: 'reserve' })).rejects.toMatchObject({ code: 'CONFLICT' });
   isBroken = false;
   await fleet.retry(id);
   await pass(2 * SECOND);
   expect(seen.slice(3)).toEqual(['undo reserve 1', 'next']);
+});
+
+test('cancelling an actor skips the undos of its call', async () => {
+  const { fleet, id, seen, pass } = await calling(({ book, sleep }) =>
+    book('hold').then(() => sleep('nap', HOUR)),
+  );
+  await fleet.cancel(id, { force: true });
+  await pass(2 * SECOND);
+  expect([(await fleet.task(id)).status, seen]).toEqual(['cancelled', ['hold', 'next']]);
 });
 
 describe('a one-way call', () => {
@@ -204,10 +213,10 @@ describe('a one-way call', () => {
     ['an invalid request after a step without an undo', charging(http(402)), MINUTE],
     ['a long outage', charging(http(503), { undo: false }), 1.2 * HOUR],
   ])('fails its actor, and keeps its undos for a drop, after %s', async (_, method, ms) => {
-    const { seen, stored, drop, pass } = await calling(method, { isOneWay: true, skipsIdleTime: true });
+    const { fleet, id, seen, stored, pass } = await calling(method, { isOneWay: true, skipsIdleTime: true });
     await pass(ms);
     expect([(await stored()).status, seen]).toEqual(['failed', ['hold']]);
-    await drop();
+    await fleet.retry(id, { skip: true });
     await pass(2 * SECOND);
     expect(seen).toEqual(['hold', 'undo hold 1', 'next']);
   });
@@ -255,10 +264,11 @@ describe('a drop', () => {
 
   test('that is repeated gives up an undo that has failed', async () => {
     const method = ({ book }) => book('hold', undefined, fail(new Declined())).then(forever);
-    const { seen, stored, drop, pass } = await calling(method);
+    const { fleet, id, seen, stored, drop, pass } = await calling(method);
     await drop();
     await pass(2 * SECOND);
     expect((await stored()).status).toBe('failed');
+    await expect(fleet.retry(id, { skip: true })).rejects.toMatchObject({ code: 'CONFLICT' });
     await drop();
     await pass(2 * SECOND);
     expect(seen).toEqual(['hold', 'next']);

@@ -160,7 +160,7 @@ function dropText(actor: string, { call, method, steps, total }: NonNullable<Ret
   const effects =
     total === 0
       ? 'it has begun no step'
-      : `these steps have run or begun, and their effects stay: ${namesAndRest(steps, total, steps.length)}`;
+      : `these steps have run or begun, and their effects stay unless they have an undo: ${namesAndRest(steps, total, steps.length)}`;
   return `${callLabel({ number: call, type: method })} of ${actor}, which keeps its state; ${effects}`;
 }
 

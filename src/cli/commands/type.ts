@@ -80,7 +80,7 @@ function blockedText({ blocked }: TypeSummary, fleet: string): Printable[] {
     call.waiting,
   ]);
   const drop = withFleetOption(
-    '`conclave retry TASK --skip --call N` drops a call and its changes to the state; the effects of its steps stay',
+    '`conclave retry TASK --skip --call N` drops a call and its changes to the state; the effects of its steps stay, unless they have an undo',
     fleet,
   );
   return [

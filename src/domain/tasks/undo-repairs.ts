@@ -39,10 +39,12 @@ export function refusalOfRepair(task: Task, discards: Discards): Refusal | null 
   if (lost.length > 0) {
     const names = namesAndRest(lost, lost.length, NAMES_LISTED);
     const ending =
-      durable.call === undefined ? 'cancel it' : `drop its call (\`--skip --call ${durable.call}\`)`;
+      durable.call === undefined
+        ? 'cancel it to run its undos'
+        : `drop its call (\`--skip --call ${durable.call}\`) to ${durable.callDroppedAt === undefined ? 'run them' : 'give them up'}`;
     return refused(
       'CONFLICT',
-      `this would forget the undos of ${names}; retry task ${spec.id} without options to continue it, or ${ending} to run its undos`,
+      `this would forget the undos of ${names}; retry task ${spec.id} without options to continue it, or ${ending}`,
     );
   }
   const undo = fresh ? undefined : [...forgotten].find((name) => saved.get(name)?.journal?.undo === 'undoes');

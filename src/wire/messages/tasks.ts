@@ -176,7 +176,8 @@ export const RetryPlanSchema = Type.Object(
           call: Type.Integer({ description: 'its number' }),
           method: Type.Union([Type.String(), Type.Null()], { description: 'null if the call names none' }),
           steps: Type.Array(Type.String(), {
-            description: 'its first 100 steps and waits that have run or begun; their effects stay',
+            description:
+              'its first 100 steps and waits that have run or begun; their effects stay, unless they have an undo',
           }),
           total: Type.Integer({ description: 'how many there are in all' }),
         },

@@ -34,7 +34,7 @@ export function isRepairable({ status, retry_advice: advice }: Task): boolean {
 }
 
 const SKIP_DETAIL =
-  'The actor keeps the state from before this call, and takes the next. The effects of its steps stay, and its open children are cancelled.';
+  'The actor keeps the state from before this call, and takes the next. Its undos run, the effects of its other steps stay, and its open children are cancelled.';
 
 /** For a call that runs or waits. A failed or diverged actor has its `Repairs`. */
 export function DropCall({ task, call: { number, type } }: { readonly task: Task; readonly call: Call }) {

@@ -118,7 +118,7 @@ async function consequencesOf(
       glyph: 'attention',
       tone: 'warn',
       text: `These steps have run or begun: ${namesAndRest(drops.steps, drops.total)}`,
-      more: 'Their effects stay.',
+      more: 'Their effects stay, unless they have an undo.',
     });
   if (repeats !== '') points.push({ glyph: 'again', text: `Can run again: ${repeats}` });
   if (advice !== null) points.push({ glyph: 'cancelled', text: <Sentence text={capitalised(advice)} /> });
