@@ -227,7 +227,8 @@ def test_the_guide_compensates_as_printed(app, serve, fleet):
     names = {"asyncio": asyncio, "conclave": conclave, "timedelta": timedelta, "app": app}
     exec(guide_samples()[2], names | {"book": book, "release": lambda part: booked.discard(part)})
     serve()
-    assert (result(fleet.submit("trip", ["hotel", "yacht"])), booked) == ("released", set())
+    until_status(fleet.submit("trip", ["hotel", "yacht"]), "failed")
+    assert booked == set()
     until_status(run := fleet.submit("trip", ["hotel", "car"]), "suspended")
     run.cancel()
     until_status(run, "cancelled")

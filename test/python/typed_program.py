@@ -70,3 +70,21 @@ conclave.App().task(defaults={"max_retries": 0, "backoff": {"first": 2}})
 conclave.App().task(defaults=lambda order: {"priority": order.priority})
 conclave.App().workflow(defaults=by_tenant)
 conclave.App().task(defaults={"maxRetries": 0})  # type: ignore[arg-type]
+
+
+def length_of(text: str) -> int:
+    return len(text)
+
+
+def undoes_text(undo: conclave.Undo[str]) -> None:
+    assert_type(undo.result, str | None)
+
+
+async def undos(ctx: conclave.Context) -> None:
+    assert_type(await ctx.step("a", length_of, "a", undo=lambda undo: print(undo.key)), int)
+    assert_type(await ctx.step("g", str.upper, "g", undo=undoes_text), str)
+    assert_type(await ctx.step("b", length_of, "b", undo=False, commits=True), int)
+    assert_type(await ctx.call("c", count, 1, undo=undoes_text), str)
+    assert_type(await ctx.start("d", count, 1, undo=undoes_text), str)
+    await ctx.request("e", "ID", 1, returns=conclave.typed(str), undo=undoes_text)
+    await ctx.send("f", "ID", 1, undo=True)  # type: ignore[arg-type]

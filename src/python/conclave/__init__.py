@@ -2,6 +2,7 @@
 
 from . import blocking
 from ._around import Work
+from ._declaration import Undo
 from ._failure import FailedTask
 from ._reader import Piece
 from ._submitter import Submitter
@@ -58,6 +59,7 @@ __all__ = [
     "TaskType",
     "Tick",
     "Unanswered",
+    "Undo",
     "Vote",
     "Work",
     "Worker",

@@ -60,6 +60,7 @@ _FEATURES = [
     "cancellation",
     "finishing",
     "ownRetries",
+    "undo",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25

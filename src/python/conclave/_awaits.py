@@ -4,6 +4,8 @@ import functools
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any, cast
 
+from ._captures import captured
+
 
 class Awaits:
     """What the operations of one handler share."""
@@ -60,7 +62,13 @@ def must_be_awaited[Method: Callable[..., Coroutine[Any, Any, Any]]](method: Met
 
     @functools.wraps(method)
     def watched(self: Any, /, *arguments: Any, **options: Any) -> _Watched:
+        if "undo" in options:
+            options["undo"] = captured(options["undo"])
         name = getattr(self, "_name", None) or (arguments[0] if arguments else options.get("name"))
-        return _Watched(method(self, *arguments, **options), self._awaits, f"{method.__name__} {name}")
+        return _Watched(
+            method(self, *arguments, **options),
+            self._awaits,
+            f"{method.__name__} {name}" if name else f"{method.__name__}()",
+        )
 
     return cast(Method, watched)

@@ -1,6 +1,7 @@
 """Traces an error that has left a handler to the operation or message that caused it, which a repair needs."""
 
 from ._attempt import final, leaves_of
+from ._classify import chain_of
 from ._open_work import Ordered
 from ._wire import Blame
 from .errors import RetryLater
@@ -22,7 +23,7 @@ class Causes:
 
     def blame_for(self, error: Exception) -> Blame:
         blame: Blame = {} if self._last_message is None else {"message": self._last_message}
-        given = [self._errors[id(each)] for each in _chain_of(error) if id(each) in self._errors]
+        given = [self._errors[id(each)] for each in chain_of(error) if id(each) in self._errors]
         # An error that is not stored may not come again, so it decides.
         if culprit := next((each for each in given if not each.is_stored), given[0] if given else None):
             if culprit.operation.is_cleanup:
@@ -45,12 +46,3 @@ class Causes:
             if isinstance(each, RetryLater) and not (id(each) in self._errors and self._errors[id(each)].is_stored):
                 return each
         return final(error) if isinstance(error, RetryLater) else error
-
-
-def _chain_of(error: BaseException) -> list[BaseException]:
-    """The error, the members of its groups, and their causes."""
-    chain = [error]
-    for each in chain:
-        members = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
-        chain += [more for more in (*members, each.__cause__) if more is not None and more not in chain]
-    return chain

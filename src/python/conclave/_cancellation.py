@@ -24,7 +24,7 @@ from ._history import CANCELLATION, History, Recorded
 from ._open_work import OpenWork
 from ._operations import Operation, Request, Scheduler
 from ._outbox import Change
-from ._refused import RefusedSteps, lineage
+from ._refused import STEPS_MAX, RefusedSteps, lineage
 from ._turns import Turns
 from ._wire import Blame
 from .errors import Cancelled
@@ -55,6 +55,10 @@ class Cancellation:
         #: The workflow gives `cleanup` a time.
         self.has_own_time = handler.cleanup_ms is not None
         self.compensations = Compensations()
+        #: The run has declared an undo or a commit, and no commit has succeeded since. Nothing is taken for a cleanup.
+        self.is_in_saga = False
+        #: The effects that have declared nothing, and that have got `Cancelled` in a saga.
+        self._withheld: dict[str, None] = {}
         self._refused = RefusedSteps()
         self._cleanup_ms = _CLEANUP_MS if handler.cleanup_ms is None else handler.cleanup_ms
         #: The ledger has this as the part `CANCELLATION`, or gets it before the next outcome.
@@ -88,6 +92,12 @@ class Cancellation:
     def _is_marked(self) -> bool:
         """A retry may have left the mark of an earlier cancellation."""
         return bool(self._mark == {"at": self._at})
+
+    @property
+    def follows_lost_attempt(self) -> bool:
+        """Whether the run had failed in lost attempts, which may have begun the first steps without a record."""
+        notice = self._attempt.cancellation
+        return notice is not None and notice.get("wasCutOff", False) and not self._is_marked
 
     @property
     def needs_mail(self) -> bool:
@@ -169,16 +179,27 @@ class Cancellation:
         if is_repeat or (not operation.is_cleanup and (operation.kind == "step" or operation.started_at >= self._at)):
             follows_error = is_repeat or operation.follows_error or self._has_failed_at(operation)
             self._refused.refused(operation, self._branches.of(task), follows_error=follows_error)
+            if self.is_in_saga and operation.can_declare and operation.declared is None:
+                self._withheld[operation.name] = None
 
     @property
     def left_undone(self) -> Blame:
         """What the leader is told of the steps that the run leaves undone if it ends now."""
         is_stored = self._attempt.format >= _UNFINISHED_FORMAT and not self._is_expiry
         unfinished = self._refused.summary() if is_stored else None
-        return {} if unfinished is None else {"unfinished": unfinished}
+        return self.withheld or ({} if unfinished is None else {"unfinished": unfinished})
+
+    @property
+    def withheld(self) -> Blame:
+        """Like `left_undone`, for a run whose undos follow."""
+        if not self._withheld or self._is_expiry or self._attempt.format < _UNFINISHED_FORMAT:
+            return {}
+        return {"unfinished": {"steps": list(self._withheld)[:STEPS_MAX], "needsAttention": True}}
 
     def refuses(self, operation: Operation) -> bool:
         """Whether an operation that the current task begins raises `Cancelled` again."""
+        if self.is_delivered and self.is_in_saga and operation.name not in self._history.recorded:
+            return not operation.is_finishing and (operation.is_cancellable or operation.role not in (None, "none"))
         return self._branches.has_swallowed() and operation.is_cancellable
 
     @property
@@ -202,7 +223,9 @@ class Cancellation:
             return
         if self.is_delivered:
             operation.is_cleanup = True
-        elif self.compensations.includes(operation, follows_cancellation=operation.started_at >= self._at):
+        elif not self.is_in_saga and self.compensations.includes(
+            operation, follows_cancellation=operation.started_at >= self._at
+        ):
             operation.is_cancellable, operation.is_cleanup = False, True
         elif self._has_failed_at(operation):
             operation.is_cancellable = True

@@ -44,6 +44,21 @@ def classify(error: BaseException) -> FailureClass:
     return _class_in(error, {}) or "other"
 
 
+def is_client_error(error: BaseException) -> bool:
+    """Whether a service has answered with a 4xx status, other than that of a timeout."""
+    statuses = [status for each in chain_of(error) if (status := _status_of(each)) is not None]
+    return bool(statuses) and all(status < 500 and status != 408 for status in statuses)
+
+
+def chain_of(error: BaseException) -> list[BaseException]:
+    """The error, the members of its groups, and their causes."""
+    chain = [error]
+    for each in chain:
+        members = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
+        chain += [more for more in (*members, each.__cause__) if more is not None and more not in chain]
+    return chain
+
+
 def worse_of(earlier: FailureClass | None, latest: FailureClass) -> FailureClass:
     """The worst class of a step's tries, once `latest` has failed too."""
     return next(each for each in _BY_RISK if each in (earlier, latest))

@@ -58,16 +58,25 @@ class Cancellation:
         self._handler = asyncio.create_task(call, context=context)
         return self._handler
 
+    @property
+    def has_begun(self) -> bool:
+        return self._delivery is not None
+
     def begin(self) -> None:
         self._delivery = asyncio.create_task(self._deliver(), context=contextvars.Context())
 
     @contextlib.asynccontextmanager
-    async def around(self, operation: Operation) -> AsyncIterator[None]:
+    async def around(self, operation: Operation, *, is_in_saga: bool) -> AsyncIterator[None]:
         """While the cancellation is pending, ordinary work does not begin."""
-        if operation.is_cancellable and self.branches.has_swallowed():
+        if self.is_delivered and is_in_saga:
+            is_refused = operation.is_cancellable or operation.role not in (None, "none")
+        else:
+            is_refused = operation.is_cancellable and self.branches.has_swallowed()
+        if is_refused:
             await self._refuse(operation)
         is_pending = self._delivery is not None
-        if not self.is_delivered and self._compensations.includes(operation, follows_cancellation=is_pending):
+        may_compensate = not (self.is_delivered or is_in_saga)
+        if may_compensate and self._compensations.includes(operation, follows_cancellation=is_pending):
             operation.is_cancellable = False
         if (branch := asyncio.current_task()) is not None:
             self._open[operation] = branch

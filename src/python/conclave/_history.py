@@ -73,10 +73,15 @@ class History:
         self.parts = parts if self.has_language else {}
         self.output_position: int = self.parts.get(OUTPUT_POSITION, -1)
         self.recorded: dict[str, Recorded] = {}
+        #: The records of undos, which are outside the handler's history.
+        self.undos: dict[str, Record] = {}
         for record in saved if self.has_language else ():
             if record.get("kind") in ("part", None):
                 continue
             journal = record["journal"]
+            if journal.get("undo") == "undoes":
+                self.undos[record["name"]] = record
+                continue
             name = journal["of"] if record["kind"] == "failure" else record["name"]
             # The record of a step's tries stays beside that of its failure.
             if record["kind"] == "failure" or name not in self.recorded:
@@ -84,14 +89,23 @@ class History:
                 self.recorded[name] = Recorded(name, record, journal["after"], order, "isUnprompted" in journal)
         notes = [value for name, value in self.parts.items() if name.startswith(FAILURE_NOTE)]
         orders = [each.order for each in self.recorded.values() if each.order < math.inf]
+        orders += [each["journal"].get("order", 0) for each in self.undos.values()]
         self.last_order = int(max([0, *orders, *(note["order"] for note in notes)]))
         # A retry from a step may have forgotten records, whose orders are then given again.
         self.strict_after: int = min(self.parts.get(STRICT_AFTER, self.last_order), self.last_order)
+        self.pending_undos = self._pending_undos()
         self._required = self._required_among(notes)
         self._claims: list[tuple[float, Recorded, Operation]] = []
         self._has_unordered = any(each.is_unordered for each in self.recorded.values())
         #: A branch has work that the recorded run did not have at this place.
         self._has_new_work = False
+
+    def _pending_undos(self) -> set[str]:
+        """The work whose undo no commit has forgotten. It mirrors `src/domain/workflows/undos.ts`."""
+        noted = [each for each in self.recorded.values() if "undo" in each.record["journal"]]
+        commits = (each for each in noted if each.record["journal"]["undo"] == "commits")
+        settled_at = max((each.order for each in commits if each.order < math.inf), default=0)
+        return {each.name for each in noted if each.record["journal"]["undo"] == "pending" and each.after >= settled_at}
 
     def _required_among(self, notes: list[Json]) -> list[Recorded]:
         """What the handler must begin, the earliest last."""
@@ -103,10 +117,12 @@ class History:
         repairs = [(start, end) for start, end in repairs if start != end]
         required = []
         for each in self.recorded.values():
-            is_exempt = self._is_changed(each.name) or any(start <= each.after < end for start, end in repairs)
+            is_repaired = any(start <= each.after < end for start, end in repairs)
+            is_exempt = is_repaired or self._is_changed(each.name)
             each.is_unordered = is_exempt or "isAdded" in each.record["journal"]
             # A try that has thrown does not count, so that a fix can lead around a failing step.
-            if not is_exempt and (each.record["kind"] != "try" or "isRunning" in each.record["value"]):
+            counts = not is_exempt and (each.record["kind"] != "try" or "isRunning" in each.record["value"])
+            if counts or (each.name in self.pending_undos and not is_repaired):
                 required.append(each)
         return sorted(required, key=lambda each: (each.after, each.order), reverse=True)
 

@@ -13,8 +13,8 @@ A step has not ended until its function has. While that of a cancelled step stil
 attempt does not end, so a compensation or a retry cannot overtake it.
 
 This file decides what starts and what is delivered. `_history.py` has the rule for a replay, `_recorder.py` writes the
-records, `_idle.py` suspends or diverges, and `_workflow.py` calls the handler and stops it. The journal's parts
-do not import it: each declares what it needs as a protocol.
+records, `_idle.py` suspends or diverges, `_undos.py` undoes the run, and `_workflow.py` calls the handler and stops it.
+The journal's parts do not import it: each declares what it needs as a protocol.
 """
 
 import asyncio
@@ -27,6 +27,7 @@ from ._attempt import Attempt, final, refusal_as_failure
 from ._blame import Causes
 from ._cancellation import OUTSIDE_OPERATIONS, Cancellation
 from ._connection import log
+from ._declaration import undo_name_of
 from ._due_waits import DueWaits
 from ._handler import Handler
 from ._history import History, Recorded
@@ -40,6 +41,7 @@ from ._saves import WorkflowSaves
 from ._stragglers import Stragglers
 from ._tries import is_answer
 from ._turns import Turns
+from ._undos import Undos
 from ._values import Json, Mismatch
 from ._wire import Blame, Changes, Completed, Mark, NamedOperation, Outcome
 from .errors import Cancelled, ConclaveError, RetryLater
@@ -72,6 +74,7 @@ class Journal:
         self._stragglers = Stragglers(self, self.work, self.turns, self.activity.branches, self.cancellation)
         self.saves = WorkflowSaves(self)
         self._causes = Causes()
+        self._undos = Undos(self, handler, self.activity.branches, self._causes)
         #: The names of the operations that the handler has begun.
         self.names: set[str] = set()
         #: The latest recorded time among the start and the outcomes that the handler has got, and the highest order.
@@ -93,8 +96,12 @@ class Journal:
 
     async def perform(self, operation: Operation) -> Any:
         branches = self.activity.branches
+        outer = current_try.get() if operation.is_done_once_stored and not self.is_ending else None
+        if outer is not None and (undos := self._undos.running_pass(outer.step)) is not None:
+            return await undos.perform_inside(outer.step, operation)
         operation.place = branches.place()
         if not self.is_ending and self._may_begin(operation):
+            self.cancellation.is_in_saga |= operation.role in ("undo", "commits")
             self.cancellation.admit_if_finishing(operation)
             if self.cancellation.refuses(operation):
                 self.cancellation.note_refused(operation, is_repeat=True)
@@ -106,14 +113,31 @@ class Journal:
             await asyncio.sleep(0)
             raise asyncio.CancelledError
         try:
-            return await (self._despite_cancellation(operation) if operation.is_finishing else operation.future)
+            if operation.is_finishing:
+                return await self._despite_cancellation(operation)
+            return await (operation.future if operation.declared is None else self._despite_asyncio(operation))
         except asyncio.CancelledError as error:
             if isinstance(error, Cancelled):
                 branches.note_raised(operation.place)
             self.cancellation.note_refused(operation)
-            if not operation.is_closed and not self.is_ending:
+            if not (operation.is_closed or operation.is_detached or self.is_ending):
                 self.withdraw(operation, "withdrawn")
             raise
+
+    async def _despite_asyncio(self, operation: Operation) -> Any:
+        """Work whose outcome the run needs is never withdrawn. Only a cancellation that replays ends its branch."""
+        while True:
+            try:
+                return await operation.future
+            except asyncio.CancelledError:
+                if not self._undos.outlasts_branch(operation):
+                    raise
+                operation.future = self.ending.get_loop().create_future()
+                if self.turns.is_prompted:
+                    self._undos.detach(operation)
+                    raise
+            text = "%s %s of task %s needs its outcome, and so ignores a timer of asyncio; use the option timeout"
+            log.warning(text, operation.kind, operation.name, self.attempt.id)
 
     async def _despite_cancellation(self, operation: Operation) -> Any:
         """The recorded cancellation of another branch also reaches one that is being finished."""
@@ -153,7 +177,7 @@ class Journal:
     def await_correction(self, mistake: str) -> None:
         """The task waits for other code, since a failure would have its earlier work undone."""
         if not self.is_ending:
-            self.outbox.discard_undue()
+            self._discard_undue()
             self.end(self.attempt.divergence(mistake))
 
     def on_checkpoint_found(self) -> None:
@@ -163,15 +187,16 @@ class Journal:
     def _may_begin(self, operation: Operation) -> bool:
         """If not, it has ended the attempt."""
         name, kind = operation.name, operation.kind
+        names = (name, undo_name_of(name)) if operation.role == "undo" else (name,)
         if (outer := current_try.get()) is not None:
             advice = f"move it into the handler, or make it a plain call, which is repeated with {outer.step}"
             self.refuse(f"{kind} {name} begins inside step {outer.step}; {advice}")
-        elif name in self.names or name in self.saves.names:
+        elif not (self.names.isdisjoint(names) and self.saves.names.isdisjoint(names)):
             advice = 'give each its own name, as in f"mail-{user.id}"'
             self.refuse(f"the name {name} is used for two operations; {advice}")
         elif not self.names and self.cancellation.has_nothing_to_undo:
             self.fail(self.cancellation.error())
-        self.names.add(name)
+        self.names.update(names)
         return not self.is_ending
 
     def _begin(self, operation: Operation) -> None:
@@ -182,6 +207,7 @@ class Journal:
         if (contradiction := self.history.begin(operation)) is not None:
             return self.diverge(contradiction, self.history.recorded[operation.name], operation)
         self.cancellation.note_begun(operation, self.is_replaying)
+        self._undos.note_begun(operation)
         self._stragglers.note_begun(operation)
         self.work.open[operation] = None
         if not operation.has_end:
@@ -200,7 +226,10 @@ class Journal:
             self.work.stopping[operation] = {"mark": mark} if needs_mark else {}
             if finished is not None:
                 self.work.finish(operation, finished)
-        if not operation.is_done_once_stored and (needs_mark if operation.has_end else operation.record is not None):
+        has_begun = operation.record is not None or (
+            operation.declared is not None and operation.declared.is_unrecorded
+        )
+        if not operation.is_done_once_stored and (needs_mark if operation.has_end else has_begun):
             self.recorder.add_given_up(operation, mark, changes)
         self.turns.schedule()
 
@@ -248,12 +277,19 @@ class Journal:
         """Does the first thing that is due. Up to `_go_on`, a replay does exactly what the first run did."""
         if self.saves.pauses:
             return self.saves.resume_first()
-        if self.cancellation.is_delivered and self.cancellation.spread():
-            return self.turns.begin()
+        if self.cancellation.is_delivered:
+            if self.cancellation.spread():
+                return self.turns.begin()
+            self._undos.withdraw_detached()
         missing, end = self.history.missing, self.handler_end
         # A deferral ends only the attempt, and says nothing about the code's path.
-        if isinstance(end, RetryLater) or (end is not None and missing is None and not self.cancellation.is_unfinished):
+        if isinstance(end, RetryLater):
             return self._end_as_handler(end)
+        if end is not None and missing is None and not self.cancellation.is_unfinished:
+            if not self._undos.takes_handler_end(end):
+                return self._end_as_handler(end)
+            if self.is_ending:
+                return None
         if claim := self.history.take_claim():
             ordered = self._replayed(*claim)
             return None if ordered is None else self._deliver(ordered)
@@ -271,6 +307,8 @@ class Journal:
                 self._is_offer = False
                 self.outbox.add_soon(Change({"read": []}))
         self._save_late_results()
+        if missing is None:
+            self._undos.advance()
         self._start_held(missing is None)
         if not ordered and not self.is_ending:
             self._order_next()
@@ -281,6 +319,8 @@ class Journal:
             self.turns.schedule()
         if self.is_ending or self.turns.is_scheduled:
             return None
+        if self._undos.is_closing and missing is None:
+            return _idle.rest(self, missing)
         if self.handler_end is None and self.cancellation.is_due_outside_operations(missing):
             return self._begin(Sleep(OUTSIDE_OPERATIONS))
         if self.cancellation.is_pending and missing is None and (due := self.cancellation.due_operation()):
@@ -293,7 +333,7 @@ class Journal:
         for each in list(work.held):
             if self.is_ending or (work.stopping and each.has_effect):
                 continue
-            if self.cancellation.prevents(each):
+            if self.cancellation.prevents(each) or self._undos.withholds(each):
                 continue
             if (is_live or self.history.may_start_early(each)) and not self._stragglers.holds(each):
                 del work.held[each]
@@ -334,6 +374,8 @@ class Journal:
             self.turns.schedule()
 
     def _order(self, operation: Operation, end: End) -> None:
+        if self._undos.takes_end(operation, end):
+            return None
         self.cancellation.before_outcome()
         if not end.is_stored_first:
             self.is_replaying = False
@@ -365,6 +407,8 @@ class Journal:
 
     def _deliver(self, ordered: Ordered) -> None:
         operation, entry = ordered.operation, ordered.record["journal"]
+        if self._undos.takes_delivery(ordered):
+            return None
         if not operation.is_added:
             self.position = max(self.position, entry["order"])
         message = entry.get("message")
@@ -383,7 +427,7 @@ class Journal:
         self.work.close(operation)
         if ordered.error is None:
             operation.future.set_result(ordered.value)
-        else:
+        elif not operation.is_detached:
             operation.future.set_exception(ordered.error)
         return self.turns.begin()
 
@@ -399,7 +443,7 @@ class Journal:
 
     def fail(self, error: Exception, blame: Blame | None = None, *, is_final: bool = False) -> None:
         if not self.is_ending:
-            self.outbox.discard_undue()
+            self._discard_undue()
             if not isinstance(error, RetryLater | Cancelled):
                 log.warning("task %s has failed in attempt %d", self.attempt.id, self.attempt.number, exc_info=error)
             self.end(self.attempt.failure(error, blame, is_final=is_final or isinstance(error, Cancelled)))
@@ -410,9 +454,13 @@ class Journal:
         self.fail(final(problem), {"step": step.name})
 
     def diverge(self, what: str, expected: Recorded, instead: Operation | None) -> None:
-        self.outbox.discard_undue()
+        self._discard_undue()
         began = None if instead is None else NamedOperation(kind=instead.kind, name=instead.name)
         self.end(self.attempt.divergence(f"{what}; {REMEDY}", {"kind": expected.kind, "name": expected.name}, began))
+
+    def _discard_undue(self) -> None:
+        if self._undos.record_begun(self.outbox.discard_undue()):
+            self.outbox.flush()
 
     def save_results(self) -> None:
         """Stores the results that the handler will not get in this attempt."""

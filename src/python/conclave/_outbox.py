@@ -108,9 +108,12 @@ class Outbox:
             self.add(Change({}, action))
             self.flush()
 
-    def discard_undue(self) -> None:
+    def discard_undue(self) -> set[str]:
+        """Returns the names of the discarded records."""
+        names: set[str] = set()
         while len(self._changes) > self._due:
-            self._changes.pop()
+            names.update(each["name"] for each in self._changes.pop().fields.get("values", ()))
+        return names
 
     async def settled(self) -> None:
         while self._sender is not None:

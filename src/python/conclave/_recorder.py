@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from ._attempt import Attempt
+from ._declaration import UNDOS_FORMAT
 from ._history import FAILURE_NOTE, FIRST_PARTS, OUTPUT_POSITION, STRICT_AFTER, History
 from ._mailbox import Mailbox
 from ._open_work import Ordered
@@ -37,7 +38,10 @@ class Recorder:
         """The record of an operation that has not ended. The caller adds it to the outbox."""
         journal = _entry_of(operation) | (entry or Entry())
         operation.record = {"name": operation.name, "kind": kind or operation.kind, "value": value, "journal": journal}
-        return operation.record
+        if operation.declared is not None and operation.kind != "step":
+            # The leader performs it in the entry that stores this record.
+            operation.declared.may_have_acted = True
+        return self._with_undo(operation, operation.record)
 
     def add_given_up(self, operation: Operation, mark: Mark, changes: Changes) -> None:
         record = self._record_of(operation, End(operation.given_up_value, self._attempt.now(), {"mark": mark}))
@@ -50,12 +54,15 @@ class Recorder:
         if isinstance(ordered.error, Mismatch) and not end.is_failure and operation.kind != "step":
             record["journal"]["mark"] = "refused"
         values = [record]
+        tries, note = operation.record, record["journal"].get("undo")
+        if end.is_failure and tries is not None and tries["journal"].get("undo") == "pending" and note == "refused":
+            values.append(tries | {"journal": tries["journal"] | {"undo": "refused"}})
         if end.is_failure and ordered.error is not None:
             ordered.error.with_traceback(end.traceback)
             order = record["journal"]["order"]
-            note = {"name": operation.name, "order": order}
+            failure = {"name": operation.name, "order": order}
             values.append(
-                {"name": f"{FAILURE_NOTE}{order})", "kind": "part", "value": note, "journal": {"after": order}}
+                {"name": f"{FAILURE_NOTE}{order})", "kind": "part", "value": failure, "journal": {"after": order}}
             )
 
         def stored() -> None:
@@ -75,7 +82,16 @@ class Recorder:
         if end.is_failure:
             name, kind, entry["of"] = f"{name} (failure 1)", "failure", name
         took_ms = max(0, end.at - operation.started_at)
-        return {"name": name, "kind": kind, "value": end.value, "tookMs": took_ms, "journal": entry}
+        record: Record = {"name": name, "kind": kind, "value": end.value, "tookMs": took_ms, "journal": entry}
+        return self._with_undo(operation, record)
+
+    def _with_undo(self, operation: Operation, record: Record) -> Record:
+        if (declared := operation.declared) is not None and self._attempt.format >= UNDOS_FORMAT:
+            declared.record, entry = record, record["journal"]
+            entry["undo"] = declared.note(is_running=record["kind"] == "try" and "isRunning" in record["value"])
+            if declared.role == "undo" and declared.generation is not None:
+                entry["generation"] = declared.generation
+        return record
 
     def _completed(self, changes: Changes, may_be_refused: bool) -> Changes:
         """Adds what every commit carries. The parts in a commit that may be refused are sent again with the next."""

@@ -8,7 +8,7 @@ from ._step import Step
 from ._wire import Unfinished
 
 #: `UNFINISHED_STEPS_MAX` in `src/domain/base/workflow-bounds.ts`.
-_STEPS_MAX = 100
+STEPS_MAX = 100
 
 
 class RefusedSteps:
@@ -37,7 +37,7 @@ class RefusedSteps:
         left = [refusal for branch, refusal in self._latest.items() if self._cleaned_up.isdisjoint(lineage(branch))]
         if not left or not self._has_acted:
             return None
-        unfinished: Unfinished = {"steps": [name for name, _ in left[:_STEPS_MAX]]}
+        unfinished: Unfinished = {"steps": [name for name, _ in left[:STEPS_MAX]]}
         if any(needs_attention for _, needs_attention in left):
             unfinished["needsAttention"] = True
         return unfinished

@@ -9,6 +9,8 @@ from ._values import Json
 
 #: Why an operation has no result.
 Mark = Literal["timedOut", "cancelled", "withdrawn", "refused", "dropped"]
+#: What a record says of undos. docs/reference/agent-features.md explains the values.
+UndoNote = Literal["pending", "commits", "refused", "none", "undoes", "undone"]
 
 
 class TakenMessage(TypedDict):
@@ -37,6 +39,11 @@ class Entry(TypedDict, total=False):
     isAdded: Literal[True]
     #: The value was saved inside a step.
     isInner: Literal[True]
+    undo: UndoNote
+    #: With an undo, the generation in the step's key, if that is not the first of its run.
+    generation: int
+    #: The undos run if this failure leaves the handler.
+    isFinal: Literal[True]
 
 
 class Record(TypedDict, total=False):
@@ -112,6 +119,8 @@ class CleanupNotice(TypedDict):
     awaitedRequests: NotRequired[list[str]]
     #: These operations run although the task is cancelled, and so does what follows them.
     finishes: NotRequired[list[str]]
+    #: The task had failed after a lost attempt, which may have begun its first steps without a record.
+    wasCutOff: NotRequired[bool]
 
 
 class Durable(Page, total=False):

@@ -4,6 +4,7 @@ import asyncio
 import concurrent.futures
 import hashlib
 import inspect
+import itertools
 import math
 import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -15,6 +16,7 @@ from ._annotations import name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
+from ._declaration import Declaration, UndoOption, declaration_of
 from ._effects import Send, Start
 from ._handler import Handler
 from ._keys import key_id
@@ -35,6 +37,7 @@ from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call
 
 #: Leaves capacity for the suffixes in the names of a failure and of an answer.
 _NAME_LENGTH_MAX = 200
+_EFFECT_OPTIONS = frozenset(("cancellable", "undo", "commits"))
 
 
 class _UntypedStepOptions(TypedDict, total=False):
@@ -48,6 +51,8 @@ class _UntypedStepOptions(TypedDict, total=False):
     at_most_once: bool
     #: False lets the step begin and finish although its task is cancelled.
     cancellable: bool
+    #: The point of no return: its success forgets the undos, and a cancellation stops nothing up to the next wait.
+    commits: bool
 
 
 class StepOptions(_UntypedStepOptions, total=False):
@@ -55,9 +60,16 @@ class StepOptions(_UntypedStepOptions, total=False):
     returns: object
 
 
-class ChildOptions(TaskOptions, total=False):
-    #: As for a step.
+class EffectOptions[T](TypedDict, total=False):
+    """As for a step."""
+
     cancellable: bool
+    undo: UndoOption[T]
+    commits: bool
+
+
+class ChildOptions[T](TaskOptions, EffectOptions[T], total=False):
+    pass
 
 
 def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries:
@@ -166,6 +178,7 @@ class Context:
         self._key_id = key_id(assignment)
         self._fresh_generation = assignment.get("freshGeneration", 0)
         self._successor: Successor | None = None
+        self._commits, self._undo_alls = itertools.count(1), itertools.count(1)
         self._failure = assignment.get("failure")
         self.id: str = assignment["id"]
         self.name: str | None = assignment.get("name")
@@ -242,6 +255,12 @@ class Context:
         except concurrent.futures.CancelledError:
             raise asyncio.CancelledError from None
 
+    async def _perform_effect(self, operation: Operation, options: Mapping[str, Any]) -> Any:
+        for key in options.keys() - _EFFECT_OPTIONS:
+            raise TypeError(f"{operation.kind}() got an unexpected keyword argument {key!r}")
+        operation.declared = declaration_of(options.get("undo"), options.get("commits", False))
+        return await self._perform(operation, options.get("cancellable", True))
+
     async def _perform(self, operation: Operation, cancellable: bool = True) -> Any:
         operation.is_cancellable = _flag(cancellable, "cancellable")
         if not self._handler.is_workflow:
@@ -262,6 +281,7 @@ class Context:
         /,
         *arguments: *Arguments,
         returns: Typed[Returned],
+        undo: UndoOption[Returned] = None,
         **options: Unpack[_UntypedStepOptions],
     ) -> Returned: ...
     @overload
@@ -271,17 +291,33 @@ class Context:
         function: Callable[[*Arguments], Awaitable[T]],
         /,
         *arguments: *Arguments,
+        undo: UndoOption[T] = None,
         **options: Unpack[StepOptions],
     ) -> T: ...
     @overload
     async def step[T, *Arguments](
-        self, name: str, function: Callable[[*Arguments], T], /, *arguments: *Arguments, **options: Unpack[StepOptions]
+        self,
+        name: str,
+        function: Callable[[*Arguments], T],
+        /,
+        *arguments: *Arguments,
+        undo: UndoOption[T] = None,
+        **options: Unpack[StepOptions],
     ) -> T: ...
     @must_be_awaited
     async def step(
-        self, name: str, function: Callable[..., Any], /, *arguments: object, **options: Unpack[StepOptions]
+        self,
+        name: str,
+        function: Callable[..., Any],
+        /,
+        *arguments: object,
+        undo: UndoOption[Any] = None,
+        **options: Unpack[StepOptions],
     ) -> Any:
-        """Calls the function until it succeeds or has no tries left, and saves its result. A replay gets that."""
+        """
+        Calls the function until it succeeds or has no tries left, and saves its result. A replay gets that. `undo` runs
+        if the task is cancelled, expires or ends with a final error before a commit. False says that none is needed.
+        """
         if inspect.iscoroutine(function):
             function.close()
         if not callable(function):
@@ -295,7 +331,23 @@ class Context:
             warn_once(name_of(function), "result", "has a type that cannot be stored, so its step never runs")
             raise
         step = Step(_checked_name(name), self._handler, function, arguments, codec, tries)
+        step.declared = declaration_of(undo, options.get("commits", False))
         return await self._perform(step, options.get("cancellable", True))
+
+    @must_be_awaited
+    async def commit(self) -> None:
+        """Marks the point of no return, like a step with `commits=True` that does nothing."""
+        await self._mark(f"(commit {next(self._commits)})", Declaration("commits"))
+
+    @must_be_awaited
+    async def undo_all(self) -> None:
+        """Awaits the effects that are under way, and runs the undos now, newest first."""
+        await self._mark(f"(undo all {next(self._undo_alls)})", Declaration("settles"))
+
+    async def _mark(self, name: str, declared: Declaration) -> None:
+        step = Step(name, self._handler, _nothing, (), plain, Tries())
+        step.declared = declared
+        await self._perform(step)
 
     @must_be_awaited
     async def sleep(self, name: str, time: Duration | datetime) -> None:
@@ -375,48 +427,54 @@ class Context:
 
     @overload
     async def call[P, T](
-        self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[ChildOptions]
+        self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[ChildOptions[T]]
     ) -> T: ...
     @overload
-    async def call[T](self, name: str, type: TaskType[None, T], /, **options: Unpack[ChildOptions]) -> T: ...
+    async def call[T](self, name: str, type: TaskType[None, T], /, **options: Unpack[ChildOptions[T]]) -> T: ...
     @overload
-    async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions]) -> Any: ...
+    async def call(
+        self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions[Any]]
+    ) -> Any: ...
     @must_be_awaited
     async def call(
-        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions]
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions[Any]]
     ) -> Any:
         """Runs a child task on any agent, and returns its result. Raises `ChildFailed`."""
-        type, cancellable = type_of(type), options.pop("cancellable", True)
+        type = type_of(type)
         call = Call(_checked_name(name), self._handler.errors, self._task_of(type, payload, options), type.result)
-        return await self._perform(call, cancellable)
+        return await self._perform_effect(call, _effect_options_in(options))
 
     @overload
     async def start[P](
-        self, name: str, type: TaskType[P, Any], payload: P, /, **options: Unpack[ChildOptions]
+        self, name: str, type: TaskType[P, Any], payload: P, /, **options: Unpack[ChildOptions[str]]
     ) -> str: ...
     @overload
-    async def start(self, name: str, type: TaskType[None, Any], /, **options: Unpack[ChildOptions]) -> str: ...
+    async def start(self, name: str, type: TaskType[None, Any], /, **options: Unpack[ChildOptions[str]]) -> str: ...
     @overload
-    async def start(self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions]) -> str: ...
+    async def start(
+        self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions[str]]
+    ) -> str: ...
     @must_be_awaited
     async def start(
-        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions]
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions[str]]
     ) -> Any:
         """Submits a task once, and returns its id. It is no child, so it outlives this one."""
-        cancellable = options.pop("cancellable", True)
         task = self._task_of(type_of(type), payload, options)
-        return await self._perform(Start(_checked_name(name), task), cancellable)
+        return await self._perform_effect(Start(_checked_name(name), task), _effect_options_in(options))
 
     def _task_of(self, type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
-        task = {"type": type.name} | task_fields(type, payload, options)
+        own = {key: value for key, value in options.items() if key not in _EFFECT_OPTIONS}
+        task = {"type": type.name} | task_fields(type, payload, own)
         if type.name == self._handler.name and self._handler.version > 1:
             task["minVersion"] = max(type.version, self._handler.version)
         return task
 
     @must_be_awaited
-    async def send(self, name: str, to: Address | str, message: object, /, *, cancellable: bool = True) -> None:
+    async def send(
+        self, name: str, to: Address | str, message: object, /, **options: Unpack[EffectOptions[None]]
+    ) -> None:
         """Sends a message once, to a task's id or to `conclave.named(...)`. Raises `NOT_FOUND` or `ALREADY_ENDED`."""
-        await self._perform(Send(_checked_name(name), _outgoing(to, message)), cancellable)
+        await self._perform_effect(Send(_checked_name(name), _outgoing(to, message)), options)
 
     @overload
     async def request[Returned](
@@ -428,7 +486,7 @@ class Context:
         *,
         returns: Typed[Returned],
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Returned]],
     ) -> Returned: ...
     @overload
     async def request(
@@ -440,7 +498,7 @@ class Context:
         *,
         returns: Any = Any,
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Any]],
     ) -> Any: ...
     @must_be_awaited
     async def request(
@@ -452,7 +510,7 @@ class Context:
         *,
         returns: Any = Any,
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Any]],
     ) -> Any:
         """
         Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
@@ -461,7 +519,7 @@ class Context:
         send = _outgoing(to, message)
         codec, errors = codec_for(returns, "returns"), self._handler.errors
         request = Request(_checked_name(name), errors, send, codec, _optional_ms(timeout))
-        return await self._perform(request, cancellable)
+        return await self._perform_effect(request, options)
 
     @must_be_awaited
     async def ask(
@@ -509,7 +567,7 @@ class ActorCalls:
         *,
         returns: Typed[Returned],
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Returned]],
     ) -> Returned: ...
     @overload
     async def call(
@@ -521,7 +579,7 @@ class ActorCalls:
         *,
         returns: Any = Any,
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Any]],
     ) -> Any: ...
     @must_be_awaited
     async def call(
@@ -533,18 +591,26 @@ class ActorCalls:
         *,
         returns: Any = Any,
         timeout: Duration | None = None,
-        cancellable: bool = True,
+        **options: Unpack[EffectOptions[Any]],
     ) -> Any:
         """A `request` with this `name` that calls the method."""
         message = call_message(method, argument)
-        return await self._context.request(
-            name, self._address, message, returns=returns, timeout=timeout, cancellable=cancellable
-        )
+        return await self._context.request(name, self._address, message, returns=returns, timeout=timeout, **options)
 
     @must_be_awaited
-    async def send(self, name: str, method: str, argument: object = None, /, *, cancellable: bool = True) -> None:
+    async def send(
+        self, name: str, method: str, argument: object = None, /, **options: Unpack[EffectOptions[None]]
+    ) -> None:
         """Stores the call, and does not wait for its end."""
-        await self._context.send(name, self._address, call_message(method, argument), cancellable=cancellable)
+        await self._context.send(name, self._address, call_message(method, argument), **options)
+
+
+async def _nothing() -> None:
+    """The function of a step that only marks its place."""
+
+
+def _effect_options_in(options: Mapping[str, object]) -> Mapping[str, object]:
+    return {key: options[key] for key in options.keys() & _EFFECT_OPTIONS}
 
 
 def _outgoing(to: object, message: object) -> Json:

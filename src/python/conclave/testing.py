@@ -1,13 +1,14 @@
 """Tests a handler without a server."""
 
 import asyncio
+import contextlib
 import contextvars
 import inspect
 import itertools
 import math
 from collections.abc import Coroutine, Iterable, Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, NoReturn
 
 from . import _loop
 from ._ask import Ask
@@ -16,6 +17,7 @@ from ._classify import classify
 from ._effects import Send, Start
 from ._fake_cancellation import Cancellation
 from ._fake_order import TIMED_OUT, Order
+from ._fake_undos import FakeUndos
 from ._marked import json_of
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep
 from ._output import Try, current_try
@@ -25,6 +27,7 @@ from ._stored_errors import reported_error, restored_error, stored_error
 from ._submitter import Submitter
 from ._tries import is_answer
 from ._values import Json, Mismatch, plain
+from ._verdicts import is_refusal
 from ._waits import phrase_of
 from ._wire import Assignment
 from .app import Handler
@@ -47,7 +50,8 @@ class FakeContext[P, R]:
     `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
     gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start. The task is
     cancelled when it reaches the operation `cancel_at`. `failure` is the error for the workflow of an `on_failure`.
-    The result of an `ask` is a status such as `"approved"`, or a `ProposalResult`.
+    The result of an `ask` is a status such as `"approved"`, or a `ProposalResult`. Each undo runs as the
+    step `NAME (undo)`.
     """
 
     def __init__(
@@ -88,6 +92,7 @@ class FakeContext[P, R]:
         self._cancellation = Cancellation(
             self._order, is_planned=cancel_at is not None, has_cleanup=handler.has_cleanup
         )
+        self._undos = FakeUndos(handler, self._undo, self.refuse)
         self._pieces: list[tuple[Json, Try | None]] = []
         self._is_aborted = False
         #: What earlier attempts have saved, and the latest of each name that this one has.
@@ -157,8 +162,10 @@ class FakeContext[P, R]:
         finally:
             self._cancellation.close()
             await asyncio.gather(root, return_exceptions=True)
+        if self._mistake is None and awaited is None:
+            await self._undo_if_due(root)
         if self._mistake is not None:
-            raise self._mistake
+            raise self._undos.failure or self._mistake
         if awaited is not None:
             raise WouldWait(awaited)
         if self._cancellation.is_delivered and (root.cancelled() or root.exception() is None):
@@ -167,6 +174,18 @@ class FakeContext[P, R]:
         if self._cancel_at is not None and self._cancel_at not in self.names:
             raise invalid("cancel_at", f"names no operation that the handler has reached: {', '.join(self.names[:20])}")
         return result
+
+    async def _undo_if_due(self, root: asyncio.Task[Any]) -> None:
+        is_cancelled = self._cancellation.has_begun and self._handler.has_cleanup
+        if is_cancelled or not root.cancelled():
+            with contextlib.suppress(_Mistake):
+                await self._undos.after_handler(
+                    None if root.cancelled() else root.exception(), is_cancelled=is_cancelled
+                )
+
+    async def _undo(self, step: Step) -> None:
+        self.names.append(step.name)
+        await self._step(step)
 
     def write(self, piece: Json) -> None:
         self._pieces.append((piece, current_try.get()))
@@ -184,16 +203,20 @@ class FakeContext[P, R]:
     def before_successor(self) -> None:
         """A test's cancellation comes only at an operation."""
 
-    def refuse(self, mistake: str) -> None:
+    def refuse(self, mistake: str) -> NoReturn:
         self._mistake = self._mistake or _Mistake(mistake)
         raise _Mistake(mistake)
 
     async def perform(self, operation: Operation) -> Any:
+        outer = current_try.get()
+        if outer is not None and outer.step == self._undos.current and operation.is_done_once_stored:
+            operation.name = f"{outer.step}/{operation.name}"
+            return await self._outcome(operation)
         if self._order.is_over:
             await asyncio.sleep(0)
             raise asyncio.CancelledError
         name = operation.name
-        if (outer := current_try.get()) is not None:
+        if outer is not None:
             self.refuse(f"{operation.kind} {name} begins inside step {outer.step}")
         if name in self.names:
             self.refuse(f"the name {name} is used for two operations")
@@ -203,8 +226,9 @@ class FakeContext[P, R]:
         if name == self._cancel_at:
             self._cancellation.begin()
         operation.place = self._cancellation.branches.place()
-        async with self._cancellation.around(operation):
-            return await self._outcome(operation)
+        self._undos.note_begun(operation, is_cancelled=self._cancellation.has_begun)
+        async with self._cancellation.around(operation, is_in_saga=self._undos.is_in_saga):
+            return await self._undos.outcome(operation, lambda: self._outcome(operation))
 
     async def _outcome(self, operation: Operation) -> Any:
         name = operation.name
@@ -254,6 +278,8 @@ class FakeContext[P, R]:
             try:
                 return await _stoppable(asyncio.create_task(work, context=context), current)
             except Exception as error:
+                if step.declared is not None:
+                    step.declared.may_have_acted |= not is_refusal(error, step.errors)
                 if isinstance(error, RetryLater) and not step.tries.is_once:
                     raise
                 # A step without a limit of tries must not hang the test.
