@@ -229,6 +229,17 @@ test('fleet.countTasks', async () => {
   expect(await fleet.countTasks({ type: scan, tag: 'nightly' })).toEqual({ total: 2 });
 });
 
+test('fleet.sendMany', async () => {
+  const reader = await fleet.submit({ type: 'reader', tags: ['news'] });
+  const { count } = await fleet.sendMany(
+    { type: 'reader', tag: 'news' },
+    { type: 'issue' },
+    { idempotencyKey: 'issue-1' },
+  );
+  expect(count).toBe(1);
+  await reader.cancel();
+});
+
 test('fleet.cancelMany', async () => {
   await fleet.submitMany(scan, [{ path: '/etc' }, { path: '/usr' }], { delayMs: 60_000 });
   const { count, before } = await fleet.cancelMany({ type: 'scan' }, { dryRun: true });

@@ -42,4 +42,8 @@ console.log(total, tasks[0]?.index);
 const { groups } = await fleet.countTasks({ type: charger, state: 'work.idle' }, { by: 'site' });
 console.log(groups);
 
+const idempotencyKey = `wave-${Date.now()}`;
+const { count } = await fleet.sendMany(due, { type: 'update', firmware: 2 }, { idempotencyKey, limit: 500 });
+console.log(`sent to ${count}`);
+
 await agent.leave();

@@ -77,6 +77,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   cancel: ['Tasks:', addCancel],
   cancelMany: { omitted: '`cancel` takes a filter' },
   delete: ['Tasks:', addDelete],
+  sendMany: { omitted: 'only the SDK offers it' },
   deleteMany: { omitted: '`delete` takes a filter' },
   retry: ['Tasks:', addRetry],
   retryMany: { omitted: '`retry` takes a filter' },

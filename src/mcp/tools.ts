@@ -45,6 +45,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   cancelMany: forOperators,
   delete: forOperators,
   deleteMany: forOperators,
+  sendMany: forOperators,
   send: (grants) => (grants.send.length === 0 ? null : sendTools(grants)),
   outcomeWaits: { omitted: 'wait_for_task waits for one task' },
   answerWaits: (grants) => (grants.call.length === 0 ? null : callTool(grants)),

@@ -383,4 +383,14 @@ export const tasks: readonly Mutant[] = [
     replace: 'version === -1',
     tests: of('simulation/reads/indexed-fields', 'is unindexed under another version, until that has run it'),
   },
+  {
+    breaks: 'a repeat of sendMany sends to a task again',
+    file: 'src/domain/messages/decide-bulk-send.ts',
+    find: 'next = ordinal + 1;',
+    replace: 'next = ordinal;',
+    tests: of(
+      'simulation/tasks/send-many',
+      'its limit counts across repeats, and it checks the filter again and skips later tasks',
+    ),
+  },
 ];

@@ -44,6 +44,7 @@ import { holdFeature } from '../pauses/hold-feature.ts';
 import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { typesFeature } from '../types/types-feature.ts';
+import { bulkSendsFeature } from '../messages/bulk-sends-feature.ts';
 import { hangsFeature } from '../hangs/hangs-feature.ts';
 import { settingsFeature } from '../settings/settings-feature.ts';
 
@@ -116,6 +117,7 @@ const features = Object.values({
   failureHooks: failureHooksFeature,
   types: typesFeature,
   settings: settingsFeature,
+  bulkSends: bulkSendsFeature,
   hangs: hangsFeature,
   overtakes: overtakesFeature,
   sparedRuns: sparedRunsFeature,

@@ -15,6 +15,7 @@ import { schedulesModel } from '../schedules/schedules-model.ts';
 import { workflowsModel } from '../workflows/workflows-model.ts';
 import { incidentsModel } from '../incidents/incidents-model.ts';
 import { lifetimeModel } from '../workflows/lifetime-model.ts';
+import { bulkSendsModel } from '../messages/bulk-sends-model.ts';
 import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
@@ -69,6 +70,7 @@ const models = {
   failureHooks: failureHooksModel,
   types: typesModel,
   settings: settingsModel,
+  bulkSends: bulkSendsModel,
   hangs: hangsModel,
   overtakes: overtakesModel,
   sparedRuns: sparedRunsModel,

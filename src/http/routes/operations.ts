@@ -36,6 +36,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   cancel: [addCancel],
   cancelMany: [addBulkCancel],
   delete: [addDelete],
+  sendMany: { omitted: 'only the SDK offers it' },
   deleteMany: [addBulkDelete],
   retry: [addRetry],
   retryMany: [addBulkRetry],

@@ -22,7 +22,7 @@ import { memberStates } from '../../domain/base/statuses.ts';
 import type { AgentView, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
 import type { AgentsPage, TasksPage } from '../../wire/views/list-pages.ts';
 import { agentsPage } from './views/agent-list.ts';
-import { Catalog } from './indexes/catalog.ts';
+import { Catalog, type CatalogFilter } from './indexes/catalog.ts';
 import { drainForecast } from './views/drain-forecast.ts';
 import type { DrainForecast } from '../../wire/views/drain-forecast.ts';
 import { itself, type Cut } from './paging/cursor.ts';
@@ -78,6 +78,7 @@ import { settingsView } from './views/settings-view.ts';
 import { withEmptySeats } from './views/panel-view.ts';
 import type { Resolved, TaskChoice } from '../../domain/tasks/filters.ts';
 import { resolveFilter } from './indexes/resolve-filter.ts';
+import { recipientsOf, type Recipients } from './indexes/recipients.ts';
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -255,6 +256,10 @@ export class Queries {
     };
     const isKnown = summary.total + summary.versionsTotal > 0 || source.catalog.state.types.has(type);
     return isKnown ? summary : null;
+  }
+
+  recipients(filter: CatalogFilter): Recipients {
+    return recipientsOf(this.#catalogNow(), filter);
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {

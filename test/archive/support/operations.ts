@@ -91,6 +91,7 @@ const sdk = {
     ),
     task: read('delivered', (fleet, { id }) => fleet.task(id)),
     tasks: read('delivered', (fleet, { name }) => fleet.tasks({ name })),
+    sendMany: write('"count":0', (fleet, { name }) => fleet.sendMany({ type, name }, confirm)),
     countTasks: read('"total":1', (fleet, { name }) => fleet.countTasks({ name })),
     explain: read(ENDED, (fleet, { id }) => fleet.explain(id)),
     workflow: read('parcel', (fleet, { id }) => fleet.workflow(id)),

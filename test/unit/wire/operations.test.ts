@@ -16,6 +16,7 @@ test.each([
   ['cancel', { id, delete: true }, 'delete'],
   ['cancel', { all: true }, 'cancelMany'],
   ['cancel', { all: true, delete: true }, 'deleteMany'],
+  ['cancel', { type: 'scan', message: null, sendMany: true }, 'sendMany'],
   ['retry', { id }, 'retry'],
   ['retry', { type: 'scan' }, 'retryMany'],
   ['workflow', { id }, 'workflow'],

@@ -76,6 +76,7 @@ import { listArchive } from './archive-list.ts';
 import { decideRemoveType } from '../../../domain/types/decide-types.ts';
 import { resetSetting } from './setting-requests.ts';
 import { operationHeader } from '../../../wire/subjects.ts';
+import { sendMany } from './bulk-send.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -114,6 +115,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   cancel,
   cancelMany: (leader, body, message) => changeMany(leader, body, message, 'cancel'),
   delete: deleteTask,
+  sendMany,
   deleteMany: (leader, { delete: _, ...body }, message) => changeMany(leader, body, message, 'delete'),
   retry,
   retryMany: (leader, body, message) => changeMany(leader, body, message, 'retry'),
@@ -198,6 +200,7 @@ const listings = new Set<OperationName>([
   'statecharts',
   'cancelMany',
   'deleteMany',
+  'sendMany',
   'retryMany',
 ]);
 const ballotValidator = validatorFor(BallotSchema);

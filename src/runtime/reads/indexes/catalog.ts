@@ -223,6 +223,10 @@ export class Catalog {
     );
   }
 
+  storedAt(ordinal: number): StoredTask {
+    return this.#stored(ordinal);
+  }
+
   /** For reading only. */
   taskAt(ordinal: number): Task {
     return readable(this.#stored(ordinal));
@@ -289,9 +293,9 @@ export class Catalog {
   }
 
   /** Like `each`, for the ordinals of the tasks. It decompresses only those that it must. */
-  *ordinals(filter: CatalogFilter): Iterable<number> {
+  *ordinals(filter: CatalogFilter, after?: number): Iterable<number> {
     const matches = matcherOf(filter, scanned);
-    for (const ordinal of positionsIn(this.#setsFor(filter) ?? [])) {
+    for (const ordinal of positionsIn(this.#setsFor(filter) ?? [], after)) {
       if (matches !== null) {
         const stored = this.#stored(ordinal);
         if (!mayMatch(stored, filter) || !(isSureMatch(stored, filter) || matches(readable(stored))))

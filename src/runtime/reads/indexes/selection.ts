@@ -136,6 +136,11 @@ function openUnindexed(catalog: Catalog, selection: Selection): Problem | null {
   const { status = 'open', skipUnindexed } = selection;
   if (skipUnindexed === true || endStatuses.some((each) => each === status)) return null;
   const { unindexed = 0 } = unindexedIn(catalog, { ...selection, status });
+  return refusalOfUnindexed(unindexed);
+}
+
+/** Null if no open task is unindexed. */
+export function refusalOfUnindexed(unindexed: number): Problem | null {
   if (unindexed === 0) return null;
   return problem(
     'CONFLICT',

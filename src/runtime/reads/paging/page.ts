@@ -74,9 +74,9 @@ export function search<T>(
     : pageOfAll(source, all.filter(fits), slice);
 }
 
-/** Every position that is in all sets, in ascending order. The sets must not change during iteration. */
-export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
-  let after: number | undefined;
+/** Every position that is in all sets and after `start`, in ascending order. The sets must not change during iteration. */
+export function* positionsIn(sets: readonly Bitmap[], start?: number): Iterable<number> {
+  let after = start;
   while (sets.length > 0) {
     const positions = select(sets, { ...batch, order: 'ascending', after });
     yield* positions;

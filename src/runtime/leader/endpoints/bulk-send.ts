@@ -1,0 +1,126 @@
+/** The leader's side of `sendMany`: counts the recipients, or sends the next batch. */
+import { accepted, type Verdict } from '../../../domain/base/decision.ts';
+import { ConclaveError, errorOf, invalidField, problemOf } from '../../../domain/base/errors.ts';
+import { picked } from '../../../domain/base/field-tables.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { digestedFields } from '../../../domain/base/message-fields.ts';
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import type { BulkSend } from '../../../domain/messages/bulk-sends-model.ts';
+import {
+  bulkSendOf,
+  decideBulkSend,
+  type BulkSendRequest,
+} from '../../../domain/messages/decide-bulk-send.ts';
+import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
+import { HOUR_MS } from '../../../lib/duration.ts';
+import type { Incoming } from '../../../ports.ts';
+import { digestOfValue } from '../../../wire/encoding/digest.ts';
+import { fromJsonText } from '../../../wire/encoding/json-text.ts';
+import { recipientFilter } from '../../../wire/messages/bulk-send.ts';
+import type { AnswerTo, RequestOf } from '../../../wire/operations.ts';
+import { submitterOf } from '../../../wire/subjects.ts';
+import type { CatalogFilter } from '../../reads/indexes/catalog.ts';
+import type { Leader } from '../leader.ts';
+import { bytesOfOutgoing, checkSize, readOutgoing } from '../requests/read-changes.ts';
+import { entryBytesMaxOf } from '../requests/request-queue.ts';
+
+const BATCH_MAX = 500;
+/** Nobody can repeat a call that has no idempotency key, so its record need only outlast the retries of a request. */
+const keptMs = { withKey: 72 * HOUR_MS, withoutKey: HOUR_MS };
+/** The event of the progress, without its key. */
+const PROGRESS_BYTES = bytesInEntry.event + 400;
+const filterNames = Object.keys(recipientFilter) as (keyof typeof recipientFilter)[];
+
+interface Sending {
+  readonly request: BulkSendRequest;
+  readonly filter: CatalogFilter;
+  readonly outgoing: OutgoingMessage;
+  /** The most messages in one entry, and the size of that entry. */
+  readonly batchMax: number;
+  readonly bytes: number;
+}
+
+type Answer = AnswerTo<'sendMany'>;
+
+export function sendMany(leader: Leader, body: RequestOf<'sendMany'>, message: Incoming): void {
+  const { requestQueue, queries, options } = leader;
+  const { limit = Infinity } = body;
+  let sending: Sending;
+  try {
+    sending = readSending(leader, body, message);
+    if (body.dryRun === true) {
+      const begun = bulkSendOf(leader.state, options.ledgerNow(), sending.request);
+      if (begun.kind === 'refused') throw errorOf(begun.problem);
+      const { within, unindexed } = queries.recipients(sending.filter);
+      const matches = within(begun.value).reduce((count) => count + 1, 0);
+      const count = Math.max(0, Math.min(matches, limit - begun.value.count));
+      const answer: Answer = { count, unreached: [], ...unindexed(), isDone: true };
+      requestQueue.read(message, () => answer, false);
+      return;
+    }
+  } catch (error) {
+    if (!(error instanceof ConclaveError)) throw error;
+    requestQueue.reject(message, problemOf(error));
+    return;
+  }
+  const { request, filter, outgoing, batchMax, bytes } = sending;
+  const isDone = ({ next, end, count }: BulkSend): boolean => next >= end || count >= limit;
+  const answerOf = (progress: BulkSend): Answer => ({
+    count: progress.count,
+    unreached: [...progress.unreached],
+    ...(isDone(progress) && queries.recipients(filter).unindexed()),
+    isDone: isDone(progress),
+  });
+  requestQueue.decide<Answer>(message, {
+    bytes,
+    decide: (context): Verdict<Answer> => {
+      const begun = bulkSendOf(context.state, context.at, request);
+      if (begun.kind === 'refused') return begun;
+      const before = begun.value;
+      if (isDone(before) && before.end > 0) return accepted(answerOf(before));
+      const { within, openUnindexed } = queries.recipients(filter);
+      const problem = body.skipUnindexed === true ? null : openUnindexed(before);
+      if (problem !== null) return { kind: 'refused', problem };
+      const size = Math.min(batchMax, limit - before.count);
+      const recipients = within(before).take(size).toArray();
+      const verdict = decideBulkSend(context, before, {
+        outgoing,
+        recipients,
+        isLast: recipients.length < size,
+      });
+      return verdict.kind === 'refused' ? verdict : accepted(answerOf(verdict.value));
+    },
+    view: (answer) => answer,
+  });
+}
+
+/** Throws `INVALID`, `CONFLICT` or `TOO_LARGE`. */
+function readSending(
+  { state, queries, options }: Leader,
+  body: RequestOf<'sendMany'>,
+  message: Incoming,
+): Sending {
+  const { settings, bus, subjects } = options;
+  const { idempotencyKey } = body;
+  const key = idempotencyKey ?? body.key;
+  if (key === undefined) throw invalidField('idempotencyKey', 'is required, unless there is a key');
+  const choice = picked(body, filterNames);
+  const to = { id: '' as TaskId };
+  const outgoing = readOutgoing({ ...body, to }, '', { message, settings, state, upload: () => null });
+  const submitter = submitterOf(subjects, message);
+  if (submitter !== undefined) Object.assign(outgoing, { submitter });
+  const [each, fixed] = [bytesOfOutgoing(outgoing, state), PROGRESS_BYTES + valueBytes(key)];
+  const bytesMax = entryBytesMaxOf(settings, bus);
+  checkSize('the request', each + fixed, bytesMax);
+  // Half of the entry is left for other work.
+  const batchMax = Math.max(1, Math.min(BATCH_MAX, Math.floor((bytesMax / 2 - fixed) / each)));
+  const content = fromJsonText(outgoing.data as Parameters<typeof fromJsonText>[0]);
+  const request = {
+    key,
+    digest: digestOfValue({ choice, content, ...digestedFields(outgoing) }),
+    keptMs: idempotencyKey === undefined ? keptMs.withoutKey : keptMs.withKey,
+    continues: body.continues === true,
+  };
+  return { request, filter: queries.resolve(choice), outgoing, batchMax, bytes: fixed + batchMax * each };
+}
