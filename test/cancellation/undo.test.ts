@@ -535,3 +535,32 @@ test.for([
     ).toBe(isAccepted);
   },
 );
+
+test('a run that is cancelled at a wait after its commit is unfinished, and can be finished', async () => {
+  const s = await sagas();
+  const task = await s.begin(async (_, { step, receive }) => {
+    await s.book(step, 'hold');
+    await step('unlock', s.act('unlock'), { commits: true });
+    await receive('return');
+    await step('bill', s.act('bill'));
+  });
+  await task.cancel();
+  expect(await s.after(task)).toBe('cancelled hold unlock');
+  expect((await s.fleet.task(task.id)).unfinished).toEqual({ steps: ['return'] });
+  await s.fleet.retry(task.id, { finish: true });
+  await s.sim.pass(MINUTE);
+  await task.send(null);
+  expect(await s.after(task)).toBe('cancelled hold unlock bill');
+  expect((await s.fleet.task(task.id)).unfinished).toBeUndefined();
+});
+
+test('the unknown outcome of a step without an undo does not keep a cancelled run from being undone', async () => {
+  const s = await sagas();
+  const task = await s.begin(async (_, { step, commit }) => {
+    await s.book(step, 'isolate');
+    await step('page', rejects(errors.timeout()), { undo: false });
+    await commit();
+  });
+  await task.cancel();
+  expect(await s.after(task, 2 * HOUR)).toBe('cancelled isolate -isolate');
+});

@@ -51,6 +51,8 @@ export class GracefulCancellation {
   hasCleanup = false;
   /** The run has declared undos, so nothing is taken for a cleanup. */
   isInSaga = false;
+  /** A commit has forgotten undos, so a run that stops at a later wait can be neither whole nor undone. */
+  isPastUndos = false;
   /** A loop has been left without an outcome, so the run ends once nothing else is open. */
   hasEndedBranch = false;
   readonly #open: ReadonlySet<Operation>;
@@ -411,7 +413,11 @@ export class GracefulCancellation {
   #refuse(operation: Operation, branch = operation): void {
     const { name, kind, behaviour, startedAt, worstClass } = operation;
     const { cancellation, saved } = this.#attempt;
-    if (!hasEffect(kind) || behaviour.stopsAtOnce === true) return;
+    if (behaviour.stopsAtOnce === true) return;
+    if (!hasEffect(kind)) {
+      if (this.isPastUndos && !this.isInSaga) this.#refusedSteps.refused(operation, branch);
+      return;
+    }
     if (isWait(kind) && startedAt < (cancellation?.at ?? Infinity)) return;
     if (this.isInSaga && lacksDeclaration(operation)) this.#withheld.add(name);
     operation.isPastFailure ||= this.hasFailedAt(operation);

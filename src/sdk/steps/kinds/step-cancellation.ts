@@ -34,9 +34,12 @@ export function staysInDoubt(
 /** Fails the run at a cancelled step that may have had its effect. Its `catch` could undo the wrong thing, and a retry continues the step. */
 export function failedInDoubt(journal: Journal, operation: Operation, cause: unknown): Promise<never> {
   const { name: step } = operation;
-  const error = new Error(`the task was cancelled, but the outcome of step ${step} is still unknown`, {
-    cause,
-  });
+  const error = new Error(
+    `the task was cancelled, but the outcome of step ${step} is still unknown; a retry continues that step`,
+    {
+      cause,
+    },
+  );
   void journal.outbox.flush();
   void journal.attempt.fail(error, { step, isCleanup: true, isFinal: true });
   return journal.fail(error, operation);

@@ -216,6 +216,7 @@ export class Undos implements UndoRule {
       if (operation.isFinal || saved?.journal?.isFinal === true) this.#final.add(outcome.error);
     } else if (declared?.role === 'undo') declared.result = outcome.value;
     else if (saved === undefined ? isSettling(declared) : settlesUndos(saved)) {
+      if (this.#pending.length > 0) this.#journal.cancellation.isPastUndos = declared?.role !== 'settles';
       this.#declared.clear();
       this.#commit = undefined;
       this.#undoAll = this.#pass = null;
@@ -390,7 +391,7 @@ export class Undos implements UndoRule {
     const { kind, name } = operation;
     operation.state = 'finished';
     operation.isFinal = false;
-    const message = `the outcome of ${kind} ${name}, which commits, is unknown, so nothing is undone: ${errorMessage(error)}`;
+    const message = `the outcome of ${kind} ${name}, which commits, is unknown, so nothing is undone, and a retry continues it: ${errorMessage(error)}`;
     // A parent would take a refusal behind this error for a final one.
     const doubt = new Error(message, isFinalError(error, undefined) ? {} : { cause: error });
     const { attempt } = this.#journal;
