@@ -11,7 +11,7 @@ import { checkApproval } from '../tasks/type-approval.ts';
 
 export type RequestDefaults = Pick<
   GivenSettings,
-  'maxRetries' | 'quorum' | 'proposalTimeoutMs' | 'requestWindowMs' | 'submitTasksMax'
+  'maxRetries' | 'quorum' | 'proposalTimeoutMs' | 'requestWindowMs'
 >;
 
 /** `at` precedes the field in an error. Throws `INVALID`. */

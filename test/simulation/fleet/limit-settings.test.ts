@@ -32,8 +32,9 @@ describe('limits', () => {
     // Single submits travel together, and are not refused for that.
     expect(await Promise.all([echo, echo, echo].map((task) => fleet.submit(task)))).toHaveLength(3);
     const wide = await fleetWith({ submitTasksMax: 1_200 });
+    // The client need not know the fleet's setting.
     expect(
-      await wide.fleet.submitMany(Array.from({ length: 1_200 }, () => ({ type: 'other' }))),
+      await (await wide.connectFleet()).submitMany(Array.from({ length: 1_200 }, () => ({ type: 'other' }))),
     ).toHaveLength(1_200);
   });
 
