@@ -169,8 +169,6 @@ type WorkflowMeasure = { readonly counted: number } & {
       | 'predecessor'
       | 'successor'
       | 'divergence'
-      | 'stateLeads'
-      | 'index'
   ]?: unknown;
 };
 
@@ -191,8 +189,6 @@ export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure 
     predecessor,
     successor,
     divergence,
-    stateLeads: durable.stateLeads,
-    index: durable.index,
   };
 }
 
@@ -205,8 +201,6 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     growthOf(before.waits, durable.waits) +
     growthOf(before.states, durable.states) +
     growthOf(before.visited, durable.visited) +
-    growthOf(before.stateLeads, durable.stateLeads) +
-    growthOf(before.index, durable.index) +
     rareGrowth(before, durable)
   );
 }
@@ -233,8 +227,17 @@ function countedBytes(durable: Workflow): number {
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
   const counts = durable.effectCounts === undefined ? 0 : valueBytes(durable.effectCounts);
   const sender = durable.lastSender === undefined ? 0 : valueBytes({ lastSender: durable.lastSender });
+  const { stateLeads, index } = durable;
+  const columns = (stateLeads ?? index) === undefined ? 0 : valueBytes(stateLeads) + valueBytes(index);
   return (
-    fixed + counts + sender + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes
+    fixed +
+    columns +
+    counts +
+    sender +
+    durable.savedBytes -
+    durable.movedBytes +
+    durable.sentBytes +
+    durable.otherBytes
   );
 }
 

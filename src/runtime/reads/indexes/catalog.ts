@@ -343,7 +343,7 @@ export class Catalog {
     const { type, status, agent } = shape;
     this.#rows.set(id, row);
     if (task.addedTags !== undefined) this.#tags.update(task);
-    this.fields.update(task);
+    if (this.fields.isInUse || task.durable?.index !== undefined) this.fields.update(task);
     if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
     if (before.status === 'failed' || status === 'failed') this.#failures?.update(task);
     this.runs.touch(ordinal, task);

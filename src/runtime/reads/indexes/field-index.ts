@@ -21,6 +21,8 @@ const QUERIES_KEPT = 4;
 export class FieldIndex {
   /** By type, the ordinals of the tasks whose index has an error. */
   readonly failing = new Map<string, Set<number>>();
+  /** False until a task has an index, or a query needs one. Until then, `update` changes nothing for a task without one. */
+  isInUse = false;
   /** By ordinal. */
   readonly #indexes = new BlockMap<TaskIndex>();
   readonly #fields = new Map<string, Set<string>>();
@@ -28,7 +30,8 @@ export class FieldIndex {
 
   update(task: StoredTask): void {
     const index = task instanceof CompressedTask ? task.columns?.index : indexOf(task);
-    if (index === undefined && this.#fields.size + this.#queries.size === 0) return;
+    if (index === undefined && !this.isInUse) return;
+    this.isInUse = true;
     const [{ ordinal }, type] = [task, typeOf(task)];
     if (index !== this.#indexes.get(ordinal)) {
       this.drop(ordinal, type);
@@ -38,7 +41,7 @@ export class FieldIndex {
   }
 
   drop(ordinal: number, type: string): void {
-    if (this.#fields.size + this.#queries.size === 0) return;
+    if (!this.isInUse) return;
     this.#indexes.delete(ordinal);
     const failing = this.failing.get(type);
     if (failing?.delete(ordinal) === true && failing.size === 0) this.failing.delete(type);
@@ -59,6 +62,7 @@ export class FieldIndex {
 
   /** `ofType` has all tasks of the type. */
   query(type: string, ofType: Bitmap, where: ResolvedWhere): Pick<Query, 'matching' | 'unindexed'> {
+    this.isInUse = true;
     const key = JSON.stringify([type, where]);
     let query = this.#queries.get(key);
     if (query === undefined) {
