@@ -476,3 +476,33 @@ def test_random_sagas_stand_or_are_undone_once_wherever_they_are_cancelled(defin
             assert acted <= set(undone) and len(undone) == len(set(undone)), context
             assert all(what == "undo" for what, _ in log[len(log) - len(undone) :]), context
     assert statuses == {"completed", "cancelled", "failed"}
+
+
+def test_a_run_that_is_cancelled_at_a_wait_after_its_commit_is_unfinished(begin, shop, fleet):
+    async def rental(ctx, _: None):
+        await shop.book(ctx, "hold")
+        await shop.step(ctx, "unlock", commits=True)
+        await ctx.receive("return")
+        await shop.step(ctx, "bill")
+
+    run = begin(rental)
+    until_waiting(run, "return")
+    run.cancel()
+    assert until_status(run, "cancelled")["unfinished"] == {"steps": ["return"]}
+    run.retry(finish=True)
+    until_waiting(run, "return")
+    run.send("returned")
+    until(lambda: shop.story == "hold unlock bill")
+
+
+def test_the_unknown_outcome_of_a_step_without_an_undo_holds_back_no_undo(begin, shop):
+    async def incident(ctx, _: None):
+        await shop.book(ctx, "isolate")
+        await shop.step(ctx, "page", undo=False)
+        await ctx.commit()
+
+    shop.slow, shop.errors = {"page"}, {"page": outage()}
+    run = begin(incident)
+    shop.cancel_during(run, "page")
+    until_status(run, "cancelled")
+    assert shop.story == "isolate page -isolate"

@@ -57,6 +57,8 @@ class Cancellation:
         self.compensations = Compensations()
         #: The run has declared an undo or a commit, and no commit has succeeded since. Nothing is taken for a cleanup.
         self.is_in_saga = False
+        #: A commit has forgotten undos, so a run that stops at a later wait can be neither whole nor undone.
+        self.is_past_undos = False
         #: The effects that have declared nothing, and that have got `Cancelled` in a saga.
         self._withheld: dict[str, None] = {}
         self._refused = RefusedSteps()
@@ -174,9 +176,12 @@ class Cancellation:
     def note_refused(self, operation: Operation, *, is_repeat: bool = False) -> None:
         """Call in the task that gets the error. A child or request that had begun has had its own cancellation."""
         task = asyncio.current_task()
-        if task is None or not (self.is_delivered and operation.has_effect) or self._branches.is_over:
+        if task is None or not self.is_delivered or self._branches.is_over:
             return
-        if is_repeat or (not operation.is_cleanup and (operation.kind == "step" or operation.started_at >= self._at)):
+        if not operation.has_effect:
+            if self.is_past_undos and not (self.is_in_saga or operation.is_cleanup):
+                self._refused.refused(operation, self._branches.of(task), follows_error=False)
+        elif is_repeat or (not operation.is_cleanup and (operation.kind == "step" or operation.started_at >= self._at)):
             follows_error = is_repeat or operation.follows_error or self._has_failed_at(operation)
             self._refused.refused(operation, self._branches.of(task), follows_error=follows_error)
             if self.is_in_saga and operation.can_declare and operation.declared is None:

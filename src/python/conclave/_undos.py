@@ -270,6 +270,8 @@ class Undos:
         if operation.role not in ("commits", "settles") or entry.get("mark") == "cancelled":
             return False
         if error is None or entry.get("mark") == "refused":
+            if self._pending:
+                self._journal.cancellation.is_past_undos = operation.role == "commits"
             self._declared.clear()
             self._pass, self._journal.cancellation.is_in_saga = None, False
         else:
