@@ -82,6 +82,9 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   if (all.includes('refused')) return 'refused';
   // Only the description of `archived` says that it excludes `sort`.
   if (names.includes('archived') && names.includes('sort')) return 'open';
+  // The same holds for what a count needs and excludes. And only a fleet knows which fields its types index.
+  const excluded = ['search', 'error', 'sort', 'archived'].some((name) => names.includes(name));
+  if (names.includes('by') || names.includes('where') || (names.includes('count') && excluded)) return 'open';
   // Likewise, only its description says that `task_type` must equal `type`.
   if (names.includes('task_type') && names.includes('type')) return 'open';
   return all.includes('open') ? 'open' : 'valid';

@@ -105,7 +105,7 @@ test('with the command and through MCP', async () => {
   );
   const drop = ['retry', id, '--skip', '--call', '2'];
   expect(await command(...drop, '--dry-run')).toMatch(
-    /would drop call 2 \(verify\).*stay: reserve, hold; nothing/,
+    /would drop call 2 \(verify\).*stay unless they have an undo: reserve, hold; nothing/,
   );
   expect(await command(...drop)).toMatch(/^dropped call 2 \(verify\)/);
   expect(await alice.call('deposit', 7)).toBe(57);
