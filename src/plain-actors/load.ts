@@ -54,9 +54,9 @@ function initialFieldsOf(code: ActorCode, name: string): Fields | null {
 }
 
 function definedIn(state: unknown): Fields {
-  return Object.fromEntries(
-    Object.entries(isRecord(state) ? state : {}).filter(([, value]) => value !== undefined),
-  );
+  if (!isRecord(state)) return {};
+  if (!Object.values(state).includes(undefined)) return state;
+  return Object.fromEntries(Object.entries(state).filter(([, value]) => value !== undefined));
 }
 
 /** A field that `migrate` has dropped is not new. */
@@ -90,9 +90,8 @@ export function withRemovedFields(
   const isInDoubt =
     initial === null || (before.removed === undefined && unexplainedIn(initial, before).some(lacks));
   // Code that has the earlier ones may return, as after a rollback.
-  const removed = isInDoubt
-    ? undefined
-    : [...new Set([...(before.removed ?? []), ...Object.keys(initial)])].filter(lacks);
+  const earlier = before.removed?.filter((field) => !Object.hasOwn(initial ?? {}, field)) ?? [];
+  const removed = isInDoubt ? undefined : earlier.concat(Object.keys(initial)).filter(lacks);
   return { ...after, removed };
 }
 
