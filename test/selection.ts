@@ -27,6 +27,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     files: [
       'test/archive/operations.test.ts',
       'test/http/command.test.ts',
+      'test/integration/backup.test.ts',
       'test/integration/cli-agent.test.ts',
       'test/integration/cli-config.test.ts',
       'test/integration/cli-consistency.test.ts',
@@ -67,7 +68,6 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/releases.test.ts',
       'test/sources/outbox.test.ts',
       'test/sources/stream-kinds.test.ts',
-      'test/steps/classes.test.ts',
       'test/values/libraries.test.ts',
     ],
   },

@@ -39,6 +39,7 @@ const unmeasured = {
     "names of an actor's methods",
     'types',
     '[invalid messages]',
+    '[open waits]',
     'ballots that `ask` returns',
     'running steps that are shown',
     'messages whose [idempotency key]',
