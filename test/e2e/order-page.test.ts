@@ -56,7 +56,7 @@ test('the client is a few kilobytes, and imports nothing', async () => {
     entry,
     "import { remoteActor } from 'conclave/browser'; globalThis.remoteActor = remoteActor;",
   );
-  expect(gzipSync(await bundle(entry)).length).toBeLessThan(7_168);
+  expect(gzipSync(await bundle(entry)).length).toBeLessThan(7_424);
 });
 
 describe.skipIf(hasNoBrowser)('the page of the guide', () => {

@@ -137,7 +137,7 @@ authorization { users: [
     if (release === null) skip();
     const fleet = 'mixed';
     const old = await started(
-      { servers: servers.urls(), fleet, id: 'old', replicas: 3 },
+      { servers: servers.urls(), fleet, id: 'old', replicas: 3, createLedger: true },
       createRequire(import.meta.url)(release.index).joinFleet,
     );
     const settings = { leadNearLedger: true, preemptTenureMs: 1_000 };
