@@ -139,7 +139,7 @@ def test_runs_on_failure(app):
 
 
 def test_the_guide_works_as_printed(cluster, monkeypatch, capsys):
-    handlers, client, _, test = guide_samples()
+    handlers, client, *_, test = guide_samples()
     refunds = types.ModuleType("refunds")
     monkeypatch.setitem(sys.modules, "refunds", refunds)
     monkeypatch.setenv("CONCLAVE_SERVERS", cluster.url)

@@ -52,3 +52,23 @@ def test_a_workflow_moves_between_releases(tmp_path, old_command, leader, worker
             run.send({"type": "go"})
         assert result(run) == Price(amount=Decimal("4.30"))
     assert effects.read_text().splitlines() == [f"{what} {turn}" for turn in range(3) for what in ("charge", "decline")]
+
+
+def test_under_the_old_leader_an_index_is_left_out_and_its_queries_ask_for_the_upgrade(tmp_path, old_command, app):
+    @app.workflow(index={"site": str})
+    async def indexed(ctx, site: str):
+        ctx.index(site="south")
+        return await ctx.step("echo", str, site)
+
+    with Cluster(tmp_path) as cluster:
+        cluster.start(["node", old_command, "agent", "--id", "leader", "--run", "a=true"], env=cluster.environment())
+        fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
+        cluster.enter_context(cluster.worker(app))
+        assert result(fleet.submit(indexed, "north")) == "north"
+        open = fleet.submit("unhandled")
+        queries = [fleet.count_tasks, lambda type: fleet.tasks(type, where={"site": 1})]
+        for query in [*queries, lambda type: fleet.send_many(type, "news")]:
+            with pytest.raises(conclave.ConclaveError, match="upgrade the electable agents") as refusal:
+                query("unhandled")
+            assert refusal.value.code == "CONFLICT"
+        assert open.info()["status"] == "pending"

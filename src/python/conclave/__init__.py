@@ -6,6 +6,7 @@ from ._declaration import Undo
 from ._failure import FailedTask
 from ._reader import Piece
 from ._submitter import Submitter
+from ._task_filter import SentMany, TaskCount, TaskList
 from ._typed import typed
 from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
@@ -53,8 +54,11 @@ __all__ = [
     "RemoteError",
     "RetryLater",
     "Run",
+    "SentMany",
     "Submitter",
+    "TaskCount",
     "TaskFailed",
+    "TaskList",
     "TaskOptions",
     "TaskType",
     "Tick",

@@ -26,6 +26,7 @@ class AnnouncedType(TypedDict):
     cleanupMs: NotRequired[int]
     #: It reports `completed` after a cancellation only if that has not touched the handler.
     keepsResults: Literal[True]
+    index: NotRequired[list[str]]
     hasFailureHook: NotRequired[Literal[True]]
     schemas: NotRequired[dict[str, Json]]
     areSchemasLeftOut: NotRequired[Literal[True]]

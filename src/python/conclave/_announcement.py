@@ -56,6 +56,8 @@ def _announced(versions: dict[int, Handler[Any, Any]]) -> AnnouncedType:
         announced["lowerVersions"] = lower
     if handler.defaults:
         announced["defaults"] = "computed" if callable(handler.defaults) else handler.defaults
+    if handler.index:
+        announced["index"] = list(handler.index)
     if handler.has_failure_hook:
         announced["hasFailureHook"] = True
     offered = {"payload": handler.payload.json_schema, "result": handler.result.json_schema}

@@ -8,6 +8,7 @@ from ._annotations import annotation_of, signature_of
 from ._around import Hook
 from ._failed_tries import FailedTries
 from ._history import patterns_of
+from ._index import IndexFunctions, checked_index
 from ._tries import Tries
 from .errors import invalid
 from .tasks import Defaults, TaskType, checked_defaults
@@ -33,6 +34,7 @@ class Handler[P, R](TaskType[P, R]):
         has_cleanup: bool = False,
         migrate: Migrate | None = None,
         defaults: Defaults = None,
+        index: IndexFunctions | None = None,
         was_always_strict: bool = False,
     ) -> None:
         if isinstance(inspect.unwrap(function), TaskType):
@@ -60,6 +62,7 @@ class Handler[P, R](TaskType[P, R]):
         self.has_cleanup = has_cleanup
         self.migrate = migrate
         self.defaults = checked_defaults(self, defaults)
+        self.index = checked_index(index)
         #: It states `strict_results=True`, so none of its stored runs has gone on from a validator's exception.
         self.was_always_strict = was_always_strict
         self.has_failure_hook = False

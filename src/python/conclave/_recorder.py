@@ -5,12 +5,13 @@ from collections.abc import Callable
 from ._attempt import Attempt
 from ._declaration import UNDOS_FORMAT
 from ._history import FAILURE_NOTE, FIRST_PARTS, OUTPUT_POSITION, STRICT_AFTER, History
+from ._index import INDEXES_FORMAT
 from ._mailbox import Mailbox
 from ._open_work import Ordered
 from ._operations import End, Operation
 from ._outbox import Change, Outbox
 from ._values import Json, Mismatch
-from ._wire import Changes, Entry, Mark, Record
+from ._wire import Changes, Entry, Mark, Record, TaskIndex
 
 
 class Recorder:
@@ -26,13 +27,23 @@ class Recorder:
         #: The order after which the handler has last written output outside steps, until that is committed.
         self.output_position: int | None = None
         self._attempt = attempt
+        self._history = history
         self._mailbox = mailbox
+        self._index: TaskIndex | None = None
         self._cleanup_ms = cleanup_ms
         self._last_order = history.last_order
         #: What goes with the next commit that has records.
         self._first_parts: list[Record] = [] if history.has_language else [*FIRST_PARTS]
         if history.parts.get(STRICT_AFTER) != history.strict_after:
             self._first_parts.append({"name": STRICT_AFTER, "kind": "part", "value": history.strict_after})
+
+    def set_index(self, index: TaskIndex) -> None:
+        if self._attempt.format < INDEXES_FORMAT:
+            return
+        if self._index is None and not self._attempt.durable["saved"]:
+            # So a new run can be found during its first step.
+            self.outbox.add_soon(Change({"read": []}))
+        self._index = index
 
     def open(self, operation: Operation, value: Json | None, kind: str = "", entry: Entry | None = None) -> Record:
         """The record of an operation that has not ended. The caller adds it to the outbox."""
@@ -104,6 +115,9 @@ class Recorder:
             self.output_position = self.output_position if may_be_refused else None
         if parts:
             changes["values"] = [*changes.get("values", ()), *parts]
+        # During a replay the index is behind, but the leader drops the stored one at a record that comes without.
+        if self._index is not None and (changes.get("values") or self._history.missing is None):
+            changes["index"] = self._index
         if self._cleanup_ms is not None:
             changes["cleanupMs"] = self._cleanup_ms
         if self._mailbox.shown is not None:

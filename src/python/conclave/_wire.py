@@ -188,6 +188,14 @@ class OpenWait(TypedDict):
     types: NotRequired[list[str]]
 
 
+class TaskIndex(TypedDict):
+    #: Of the handler that has computed the values.
+    version: int
+    #: Empty if there is an `error`.
+    values: Json
+    error: NotRequired[str]
+
+
 class Changes(TypedDict, total=False):
     """What one entry of the ledger stores, all or nothing."""
 
@@ -206,6 +214,7 @@ class Changes(TypedDict, total=False):
     note: str
     waits: list[OpenWait]
     unlistedWaits: int
+    index: TaskIndex
     cleanupMs: int
     isCancelSeen: Literal[True]
 

@@ -8,6 +8,7 @@ from ._around import Around, Hook
 from ._failure import OnFailure, as_workflow, hook_type_of
 from ._handler import Handler as Handler
 from ._handler import Migrate as Migrate
+from ._index import IndexFunctions
 from ._tries import Tries
 from .context import Context, StepOptions, tries_with
 from .errors import invalid, milliseconds
@@ -82,6 +83,7 @@ class App:
         *,
         version: int = 1,
         defaults: Defaults = None,
+        index: IndexFunctions | None = None,
         errors: Sequence[type[Exception]] = (),
         changed: Sequence[str] = (),
         step_retries: float | None = None,
@@ -96,6 +98,7 @@ class App:
         A handler whose steps and waits are recorded. A step that raises is tried for an hour, unless the
         error is among `errors`.
         `changed` lists the names that this code has added or removed, in which `*` stands for any text.
+        `index` has up to eight fields by which `where` finds runs, each with a function of the payload.
         `defaults` are as for `task`. `strict_results` is always on: a step's refused result stops the task.
         `cleanup` is how long the handler may go on with steps after its task is cancelled or has expired: by default
         seven days. With `False`, it stops where it is.
@@ -127,6 +130,7 @@ class App:
                 has_cleanup=cleanup is not False,
                 migrate=migrate,
                 defaults=defaults,
+                index=index,
                 was_always_strict=strict_results is True,
             )
             return self._add(handler, on_failure)

@@ -186,6 +186,8 @@ class Run[R](Recipient):
 class Fleet(_Twin):
     _twin: client.Fleet
     tasks = _blocking(client.Fleet.tasks)
+    count_tasks = _blocking(client.Fleet.count_tasks)
+    send_many = _blocking(client.Fleet.send_many, carries=True)
     schedule = _blocking(client.Fleet.schedule, warns=True)
     unschedule = _blocking(client.Fleet.unschedule)
     schedules = _blocking(client.Fleet.schedules)

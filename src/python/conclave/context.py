@@ -19,6 +19,7 @@ from ._carried import carried_in
 from ._declaration import Declaration, UndoOption, declaration_of
 from ._effects import Send, Start
 from ._handler import Handler
+from ._index import IndexValue, WorkflowIndex
 from ._keys import key_id
 from ._losses import warn_once
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, rejection
@@ -29,7 +30,7 @@ from ._submitter import Submitter, submitter_in
 from ._tries import Tries
 from ._typed import Typed
 from ._values import Json, codec_for, encode, plain, result_codec
-from ._wire import Assignment, Completed
+from ._wire import Assignment, Completed, TaskIndex
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields
 from .schedules import Tick, tick_in
@@ -136,6 +137,7 @@ class Host(Protocol):
     def refuse(self, mistake: str) -> None: ...
     def write(self, piece: Json) -> None: ...
     def set_progress(self, progress: Json) -> None: ...
+    def set_index(self, index: TaskIndex) -> None: ...
 
 
 @dataclass(frozen=True)
@@ -171,7 +173,7 @@ class Accepted[T]:
 class Context:
     """The methods that take a `name` are for workflows. Each name may be used once in a task."""
 
-    def __init__(self, handler: Handler[Any, Any], host: Host, assignment: Assignment) -> None:
+    def __init__(self, handler: Handler[Any, Any], host: Host, assignment: Assignment, payload: object = None) -> None:
         self._handler = handler
         self._host = host
         self._awaits = Awaits()
@@ -194,6 +196,10 @@ class Context:
         self.start_version: int = assignment.get("startVersion", 1)
         #: None unless a schedule has submitted the task.
         self.tick: Tick | None = tick_in(assignment)
+        # The handler may change its payload, so the functions run before it.
+        self._index = WorkflowIndex(handler.index, handler.version, payload)
+        if handler.index:
+            host.set_index(self._index.stored)
 
     @property
     def is_cancelled(self) -> bool:
@@ -221,6 +227,14 @@ class Context:
         if not isinstance(share, int | float) or not 0 <= share <= 1:
             raise invalid("share", "must be a number from 0 to 1")
         self._host.set_progress({"share": float(share)} | ({} if note is None else {"note": cut(str(note), 255)}))
+
+    def index(self, /, **fields: IndexValue) -> None:
+        """Changes fields of the workflow's `index`. They are stored with the next step, wait or result."""
+        if current_try.get() is not None:
+            raise invalid("index", "must be called outside a step, because a replay does not run the step again")
+        if fields:
+            self._index.change(fields)
+            self._host.set_index(self._index.stored)
 
     def now(self) -> datetime:
         """The time of the start, or of the latest end that the handler has got. A replay gets the same."""

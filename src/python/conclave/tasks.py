@@ -123,7 +123,12 @@ def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str,
     elif type.defaults:
         fields = _with_defaults(type, None, fields)
     fields["payload"] = stored
-    return fields | {"minVersion": type.version} if type.version > 1 else fields
+    return fields | version_field(type)
+
+
+def version_field(type: TaskType[Any, Any]) -> Json:
+    """A task or message that was made for a version needs a handler of at least that version."""
+    return {"minVersion": type.version} if type.version > 1 else {}
 
 
 def checked_defaults(type: TaskType[Any, Any], defaults: Defaults) -> Json | Callable[[Any], TaskOptions] | None:
@@ -217,7 +222,7 @@ def named(type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_S
     type = type_of(type)
     if not isinstance(name, str) or not name:
         raise invalid("name", "must be a string that is not empty")
-    fields: Json = {"minVersion": type.version} if type.version > 1 else {}
+    fields = version_field(type)
     if or_start is not _NO_START:
         start = task_fields(type, or_start, {})
         fields["orStart"] = {key: value for key, value in start.items() if key not in _NOT_FOR_A_START}

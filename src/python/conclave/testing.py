@@ -29,7 +29,7 @@ from ._tries import is_answer
 from ._values import Json, Mismatch, plain
 from ._verdicts import is_refusal
 from ._waits import phrase_of
-from ._wire import Assignment
+from ._wire import Assignment, TaskIndex
 from .app import Handler
 from .context import Context, completion
 from .errors import RetryLater, TaskFailed, invalid
@@ -106,6 +106,9 @@ class FakeContext[P, R]:
         #: By the name of its `accept`, each reply as JSON, or the rejection.
         self.answers: dict[str, Any] = {}
         self.progress: Json | None = None
+        #: The values of the workflow's indexed fields. They are empty while `index_error` says why one has none.
+        self.index: Json = {}
+        self.index_error: str | None = None
         #: The payload of `continue_as_new`, as JSON.
         self.successor: Any = None
 
@@ -142,9 +145,9 @@ class FakeContext[P, R]:
         """Returns the result, or None after `continue_as_new`. Raises its error, or `TaskFailed` if cancelled."""
         handler = self._handler
         self.loop = asyncio.get_running_loop()
-        context = Context(handler, self, self._assignment)
-        context.tick = self._tick
         given = handler.payload.load(handler.payload.dump_checked(payload, "payload", handler.name), "payload")
+        context = Context(handler, self, self._assignment, given if handler.takes_payload else None)
+        context.tick = self._tick
         result = await self._drive(_loop.call(handler.function, context, *([given] if handler.takes_payload else [])))
         report = completion(context, result)
         if "changes" in report:
@@ -192,6 +195,10 @@ class FakeContext[P, R]:
 
     def set_progress(self, progress: Json) -> None:
         self.progress = progress
+
+    def set_index(self, index: TaskIndex) -> None:
+        if not self._order.is_over:
+            self.index, self.index_error = index["values"], index.get("error")
 
     async def save(self, name: str, value: Any) -> None:
         if self._order.is_over:
