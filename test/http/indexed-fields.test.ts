@@ -1,7 +1,7 @@
 /** The filter `where` over HTTP and MCP, and as the command writes it. */
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, test } from 'vitest';
-import { addCondition, conditionTexts } from '../../src/cli/input/where-option.ts';
+import { addCondition, conditionTexts } from '../../src/domain/tasks/where-text.ts';
 import { connectFleet, defineActor } from '../../src/index.ts';
 import { conclave } from '../support/command.ts';
 import { assistantOn } from '../support/mcp-client.ts';

@@ -25,7 +25,7 @@ import { mayMatchArchived } from '../../domain/archive/searches.ts';
 import { kebabCase } from '../../lib/snake-case.ts';
 import { isDiverged, previewText, remediesOf, statusText } from './task.ts';
 import { counted } from '../../lib/counted.ts';
-import { conditionTexts } from '../input/where-option.ts';
+import { conditionTexts } from '../../domain/tasks/where-text.ts';
 
 interface Options extends TaskFilter {
   readonly count?: true;

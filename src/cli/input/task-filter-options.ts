@@ -4,7 +4,7 @@ import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domai
 import { kebabCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
-import { addCondition } from './where-option.ts';
+import { addCondition } from '../../domain/tasks/where-text.ts';
 import { integer, name, text, withDate, type Parser } from './values.ts';
 
 const WHERE_HELP = `of --type whose indexed field matches, such as model=X, 'firmware<2' or 'site=["a","b"]'; repeatable`;

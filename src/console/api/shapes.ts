@@ -130,6 +130,8 @@ export interface Page<Item> {
   readonly items: readonly Item[];
   readonly total: number | null;
   readonly next_cursor: string | null;
+  /** Only with `where`: the tasks that it cannot judge. A page of the archive counts those that it has passed. */
+  readonly unindexed?: number;
   readonly statistics?: {
     readonly by_status?: Readonly<Record<string, number>>;
     readonly by_type?: Readonly<Record<string, number>>;

@@ -18,10 +18,13 @@ interface Field {
   /** The filter's name. */
   readonly of: string;
   readonly values: readonly string[];
+  /** Puts the label before the value, for values such as numbers that do not explain themselves. */
+  readonly isNamed?: boolean;
 }
 
-/** `isNamed` puts the label before each value, for values such as numbers that do not explain themselves. */
-export function SelectFilter({ name, of, values, isNamed = false }: Field & { readonly isNamed?: boolean }) {
+/** `onChoose` is for a choice that changes other filters too. */
+export function SelectFilter(props: Field & { readonly onChoose?: (value: string) => void }) {
+  const { name, of, values, isNamed = false, onChoose = (value: string) => narrow({ [of]: value }) } = props;
   const chosen = route.value.filter[of] ?? '';
   const all = chosen === '' || values.includes(chosen) ? values : [chosen, ...values];
   return (
@@ -29,7 +32,7 @@ export function SelectFilter({ name, of, values, isNamed = false }: Field & { re
       class={`button choice ${chosen === '' ? '' : 'chosen'}`}
       aria-label={name}
       value={chosen}
-      onChange={({ currentTarget }) => narrow({ [of]: currentTarget.value })}
+      onChange={({ currentTarget }) => onChoose(currentTarget.value)}
     >
       <option value="">Any {name.toLowerCase()}</option>
       {all.map((value) => (
@@ -58,17 +61,17 @@ export function FlagFilter({ name, of, all, only }: Record<'name' | 'of' | 'all'
 }
 
 /** For a filter with any number of values, of which `values` are suggested. It applies on Enter, on blur, and when it is emptied. */
-export function TextFilter({ name, of, values, hint }: Field & { readonly hint: string }) {
+export function TextFilter({ name, of, values, hint, isNamed = false }: Field & { readonly hint: string }) {
   const chosen = route.value.filter[of] ?? '';
   const [text, setText] = useState(chosen);
   useEffect(() => setText(chosen), [chosen]);
   return (
-    <label class="field group">
-      <span class="sr">{name}</span>
+    <label class={`field group ${isNamed ? 'named' : ''}`}>
+      <span class={isNamed ? '' : 'sr'}>{name}</span>
       <input
         type="text"
         list={`${of}s`}
-        placeholder={`Any ${name.toLowerCase()}`}
+        placeholder={isNamed ? 'any' : `Any ${name.toLowerCase()}`}
         title={hint}
         value={text}
         onInput={({ currentTarget: { value } }) => {

@@ -26,6 +26,11 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
 }
 
+/** The pixels of a cell with this many characters, which are mostly lower-case letters and digits. */
+export function widthOfText(characters: number): number {
+  return 24 + 8 * characters;
+}
+
 interface Props<Row> {
   /** The accessible label, such as `Tasks`. */
   readonly name: string;

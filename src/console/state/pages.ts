@@ -18,6 +18,8 @@ export interface Pages<Row> {
   /** Number of rows that match the filter, or null if unknown. */
   readonly total: number | null;
   readonly statistics: Page<Row>['statistics'];
+  /** The tasks that `where` cannot judge. */
+  readonly unindexed: number;
   /** The latest request's error, or null. */
   readonly problem: string | null;
   /** Null until the first response. */
@@ -92,6 +94,7 @@ class PageReader<Row> {
       rows: [],
       total: null,
       statistics: undefined,
+      unindexed: 0,
       problem: null,
       isEmpty: null,
       goOn: null,
@@ -164,12 +167,14 @@ class PageReader<Row> {
       const leaf = { cursor: of.cursor, rows: page.items, next: page.next_cursor };
       this.#leaves = renew(this.#leaves, leaf, keyOf);
       const rows = this.#leaves.flatMap((each) => each.rows);
-      const { total, statistics } = page;
+      const { total, statistics, unindexed = 0 } = page;
       this.shown.value = {
         ...this.shown.value,
         rows,
         total,
         statistics,
+        // Each page of a costly list is read once, and counts only what it has passed.
+        unindexed: unindexed + (this.#question.isCostly ? this.shown.value.unindexed : 0),
         problem: null,
         // An empty page of a search that goes on says nothing yet.
         isEmpty:

@@ -5,6 +5,13 @@ import { piecesOf } from '../../../src/console/parts/json-text.ts';
 import { commandOf, impactOf, questionOf } from '../../../src/console/views/tasks/bulk.ts';
 import { draftLike, emptyDraft, requestOf } from '../../../src/console/views/tasks/draft.ts';
 import { dryRun } from '../../../src/console/views/tasks/dry-run.ts';
+import {
+  filterTextOf,
+  unindexedOf,
+  whereOf,
+  withType,
+} from '../../../src/console/views/tasks/field-filters.ts';
+import { conditionsOf, matchesWhere } from '../../../src/domain/tasks/where.ts';
 import { canChange, chipsOf, queryOf, selectionOf } from '../../../src/console/views/tasks/filter.ts';
 import { chanceOf, markOf, isStuck, reasonOf } from '../../../src/console/views/tasks/standing.ts';
 import { timelineOf } from '../../../src/console/views/tasks/timeline.ts';
@@ -43,6 +50,49 @@ function taskOf(more: Partial<Task>): Task {
     ...more,
   };
 }
+
+describe('the filter of an indexed field', () => {
+  const values = [1, 2, 5, '2', 'north', 'a b', ' a', '<b>', '', '[1]', '"', true, 'true', null];
+  const foundBy = (text: string) => {
+    const conditions = conditionsOf(whereOf({ 'where.x': text }), 0);
+    return values.filter((x) =>
+      matchesWhere({ version: 1, values: { x } }, { conditions, fields: ['x'], version: 1 }),
+    );
+  };
+
+  it.each([
+    ['north', ['north']],
+    ['2', [2, '2']],
+    ['"2"', ['2']],
+    ['null', [null]],
+    ['["north",5]', [5, 'north']],
+    ['<2', [1]],
+    ['>= 2 <5', [2]],
+    ['>1 >2', []],
+  ])('reads %s', (text, found) => {
+    expect(foundBy(text)).toEqual(found);
+  });
+
+  it.each(values)('finds %j by the text that it suggests', (value) => {
+    expect(foundBy(filterTextOf(value))).toContain(value);
+  });
+
+  it('is the same in a list, a bulk change and its command', () => {
+    const filter = { type: 'charger', 'where.model': 'X', 'where.firmware': '<2', 'where.site': '' };
+    const where = { model: { in: ['X'] }, firmware: { lt: 2 } };
+    expect(JSON.parse(queryOf(filter).where)).toEqual(where);
+    expect(selectionOf(filter)).toEqual({ task_type: 'charger', where });
+    expect(commandOf('cancel', { ...selectionOf(filter), skip_unindexed: true }, 7)).toBe(
+      `conclave cancel --type charger --where 'model=["X"]' --where 'firmware<2' --skip-unindexed --before 7`,
+    );
+  });
+
+  it('ends with its type, and in the list of the unindexed tasks', () => {
+    const filter = { type: 'charger', state: 'idle', 'where.model': 'X' };
+    expect(unindexedOf(filter)).toEqual({ type: 'charger', state: 'idle', unindexed: 'true' });
+    expect(withType(unindexedOf(filter), 'meter')).toEqual({ type: 'meter', state: 'idle' });
+  });
+});
 
 describe('the filter in the URL', () => {
   it('lists open tasks by default', () => {

@@ -1,4 +1,5 @@
 /** The actors of one type, each with what it is doing. */
+import { useMemo } from 'preact/hooks';
 import type { Task } from '../../api/shapes.ts';
 import { Chips, Search } from '../../parts/filters.tsx';
 import { Icon } from '../../parts/icon.tsx';
@@ -8,7 +9,9 @@ import { plural } from '../../parts/wording.ts';
 import { usePages } from '../../state/pages.ts';
 import { go, route } from '../../state/route.ts';
 import { Age, Reason, Standing } from '../tasks/columns.tsx';
+import { withType } from '../tasks/field-filters.ts';
 import { queryOf } from '../tasks/filter.ts';
+import { FieldFilters, UnindexedNote, useFieldColumns, useIndexedFields } from '../tasks/indexed-fields.tsx';
 import { PausesOfType } from '../../parts/pausing.tsx';
 
 const idOf = ({ task_id: id }: Task): string => id;
@@ -19,7 +22,7 @@ const statuses = [
   { value: 'all', name: 'All' },
 ];
 
-const columns: readonly Column<Task>[] = [
+const columnsWith = (fields: readonly Column<Task>[]): readonly Column<Task>[] => [
   {
     area: 'name',
     head: 'Name',
@@ -28,6 +31,7 @@ const columns: readonly Column<Task>[] = [
     cell: ({ name, task_id: id }) => <span title={name}>{name ?? id}</span>,
   },
   { area: 'status', head: 'Status', width: 136, cell: (task) => <Activity task={task} /> },
+  ...fields,
   { area: 'reason', head: 'Agent or reason', cell: (task) => !isIdle(task) && <Reason task={task} /> },
   {
     area: 'age',
@@ -41,6 +45,9 @@ const columns: readonly Column<Task>[] = [
 export function ActorList({ type, types }: { readonly type: string; readonly types: readonly string[] }) {
   const { filter } = route.value;
   const actors = usePages<Task>('tasks', { ...queryOf({ ...filter, type }), preview: 0 }, idOf);
+  const fields = useIndexedFields(type, actors.rows);
+  const fieldColumns = useFieldColumns(fields, actors.rows);
+  const columns = useMemo(() => columnsWith(fieldColumns), [fieldColumns]);
   return (
     <>
       <div class="filters" role="search">
@@ -48,7 +55,7 @@ export function ActorList({ type, types }: { readonly type: string; readonly typ
           class="button choice chosen"
           aria-label="Type"
           value={type}
-          onChange={({ currentTarget }) => go({ filter: { ...filter, type: currentTarget.value } })}
+          onChange={({ currentTarget }) => go({ filter: withType(filter, currentTarget.value) })}
         >
           {types.map((each) => (
             <option key={each} value={each}>
@@ -57,10 +64,12 @@ export function ActorList({ type, types }: { readonly type: string; readonly typ
           ))}
         </select>
         <Search of="search" placeholder="Name" />
+        <FieldFilters fields={fields} rows={actors.rows} />
         <Chips name="Status" field="status" choices={statuses} />
         {actors.total !== null && <p class="dim">{plural(actors.total, 'actor')}</p>}
       </div>
       <PausesOfType type={type} />
+      <UnindexedNote count={actors.unindexed} />
       {actors.rows.length === 0 ? (
         <Nothing class="none" isKnown={actors.isEmpty === true} problem={actors.problem}>
           No matching actors.

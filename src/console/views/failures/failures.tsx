@@ -11,8 +11,8 @@ import { useFetched } from '../../state/fetched.ts';
 import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { nameOf } from '../tasks/failure.tsx';
-import { isNarrow, type Filter } from '../tasks/filter.ts';
-import { GroupPanel, queryOf, rejectedText, RetryGroup, titleOf } from './group-panel.tsx';
+import { choiceOf, isNarrow, type Filter } from '../tasks/filter.ts';
+import { GroupPanel, rejectedText, RetryGroup, titleOf } from './group-panel.tsx';
 import { RetryButton } from './retry-button.tsx';
 import { sumOf } from '../../../lib/sum.ts';
 
@@ -37,7 +37,7 @@ const linked = {
 
 export function Failures() {
   const { id, filter } = route.value;
-  const { data: found, problem } = useFetched<Found>('failures', { ...queryOf(filter), limit: GROUPS_MAX });
+  const { data: found, problem } = useFetched<Found>('failures', { ...choiceOf(filter), limit: GROUPS_MAX });
   const groups = found?.groups ?? [];
   const open = groups.find(({ cause }) => cause === id);
   // A retry must not move with the clock between its dry run and its confirmation.

@@ -1,9 +1,6 @@
 /** The panel of a failure group: its latest task as an example, with stack and log. */
 import { VOTE_EXPIRED } from '../../../domain/base/not-approved.ts';
 import { placesText } from '../../../domain/tasks/failure-places.ts';
-import { mapTaskFilters } from '../../../domain/tasks/filters.ts';
-import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
-import type { Query } from '../../api/request.ts';
 import type { FailureGroup, Failures } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';
@@ -14,7 +11,7 @@ import { useFetched } from '../../state/fetched.ts';
 import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { Failure } from '../tasks/failure.tsx';
-import type { Filter } from '../tasks/filter.ts';
+import { choiceOf, type Filter } from '../tasks/filter.ts';
 import { StoredLogs } from '../tasks/output.tsx';
 import { RecipientLink } from '../tasks/recipient-link.tsx';
 import { RetryButton } from './retry-button.tsx';
@@ -87,7 +84,7 @@ export function GroupPanel(props: Props) {
 function RejectedActors({ cause }: { readonly cause: string }) {
   const { filter } = route.value;
   const { data, problem } = useFetched<Failures>('failures', {
-    ...queryOf(filter),
+    ...choiceOf(filter),
     cause,
     limit: ACTORS_LISTED,
   });
@@ -119,14 +116,6 @@ function RejectedActors({ cause }: { readonly cause: string }) {
         ))}
       </ol>
     </section>
-  );
-}
-
-/** The filters of the view, as the route for failures takes them. */
-export function queryOf(filter: Filter): Query {
-  return renameKeys(
-    mapTaskFilters((_, name) => filter[name]),
-    snakeCase,
   );
 }
 

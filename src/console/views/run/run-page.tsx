@@ -17,6 +17,7 @@ import { useLast } from '../machines/last.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { AttentionAbout } from '../overview/attention.tsx';
 import { Chances } from '../tasks/chances.tsx';
+import { TaskIndex } from '../tasks/indexed-fields.tsx';
 import { Output } from '../tasks/output.tsx';
 import { Actions, factsOf, Holds, Standing, Values } from '../tasks/task-panel.tsx';
 import { BlockerChances, Failed, Waiting } from './cause.tsx';
@@ -109,6 +110,7 @@ export function RunPage({ id }: { readonly id: string }) {
           <div class="beside actor">
             <div>
               <Context id={task.task_id} title="State" />
+              <TaskIndex task={task} />
               <CallForm task={task} workflow={workflow} />
               <LatestEvents id={task.task_id} />
               {loud !== task && <Output task={task} />}
@@ -123,6 +125,7 @@ export function RunPage({ id }: { readonly id: string }) {
           <div class="beside">
             {loud !== task && <Output task={task} />}
             {task.waiting?.kind === 'machine' && <Context id={task.task_id} title="Context" />}
+            <TaskIndex task={task} />
             <Values task={task} />
             <Messages run={run} />
           </div>

@@ -18,6 +18,7 @@ import {
   past,
   questionOf,
   questionOfRetryNow,
+  skippingUnindexed,
   sparedInstancesText,
   sparedText,
   warningsIn,
@@ -32,6 +33,8 @@ import { canChange, isArchive, selectionOf, statusOf, type Change } from './filt
 interface Props {
   readonly rows: readonly Task[];
   readonly total: number | null;
+  /** How many tasks the filters on fields could not judge. */
+  readonly unindexed: number;
   readonly ticks: Ticks;
   readonly onTick: (ticks: Ticks) => void;
 }
@@ -42,7 +45,7 @@ const inapplicable: Readonly<Record<Change, string>> = {
   delete: 'Only ended tasks can be deleted',
 };
 
-export function BulkBar({ rows, total, ticks, onTick }: Props) {
+export function BulkBar({ rows, total, unindexed, ticks, onTick }: Props) {
   const { isBusy, problem, act } = useActing();
   const { filter } = route.value;
   const number = countTicks(ticks, total ?? rows.length);
@@ -51,7 +54,10 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
   const hasDiverged = ticks.isAll
     ? filter['diverged'] === 'true'
     : chosen.some(({ diverged }) => diverged !== undefined);
-  const selected: Selection = ticks.isAll ? selectionOf(filter) : { ids: [...ticks.keys] };
+  const skipped = ticks.isAll ? unindexed : 0;
+  const selected: Selection = ticks.isAll
+    ? { ...selectionOf(filter), ...(skipped > 0 && { skip_unindexed: true }) }
+    : { ids: [...ticks.keys] };
 
   const prepare = async (how: Change, options: Selection = {}): Promise<void> => {
     const plan = await dryRun(how, { ...selected, ...options }).catch((error: unknown) => {
@@ -77,15 +83,11 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
         ? await impactOfAll(how, { selection, found })
         : { ...impactOf(how === 'delete' ? [] : (plan.tasks ?? chosen), shownAt.value), total: found.count };
     const command = commandFor(how, plan);
+    const question = isNow
+      ? questionOfRetryNow(found.count, command)
+      : questionOf(how, { impact, found, selected: total === null && ticks.isAll ? null : number, command });
     ask({
-      ...(isNow
-        ? questionOfRetryNow(found.count, command)
-        : questionOf(how, {
-            impact,
-            found,
-            selected: total === null && ticks.isAll ? null : number,
-            command,
-          })),
+      ...skippingUnindexed(question, skipped),
       act: async (change) => {
         await carryOut(change, how, plan);
         onTick(noTicks);

@@ -1,9 +1,10 @@
 /** The confirmation for cancelling, retrying or deleting many tasks: how many are affected, and the consequences. */
+import { conditionTexts, type Conditions } from '../../../domain/tasks/where-text.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { capitalised, count, duration, plural } from '../../parts/wording.ts';
-import type { Change } from './filter.ts';
+import type { Change, Chosen } from './filter.ts';
 import { countsByType } from '../../../lib/name-list.ts';
 
 /** The `Question` of `parts/question.tsx`, without its action. */
@@ -26,7 +27,7 @@ interface Point {
 }
 
 /** Either task ids or a filter. */
-export type Selection = Readonly<Record<string, string | number | true | readonly string[]>>;
+export type Selection = Readonly<Record<string, Chosen | readonly string[]>>;
 
 /** The answer to a dry run. */
 export interface Found {
@@ -161,6 +162,20 @@ export function questionOf(change: Change, { impact, selected, command, found = 
   };
 }
 
+/** The fleet refuses a change by fields that may miss an open task, so the user must choose to skip those. */
+export function skippingUnindexed(question: Question, tasks: number): Question {
+  if (tasks === 0) return question;
+  const [them, they] = tasks === 1 ? ['it', 'it'] : ['them', 'they'];
+  const point: Point = {
+    glyph: 'attention',
+    tone: 'warn',
+    text: `The filter cannot judge ${plural(tasks, 'task')} without a current index:`,
+    more: `${they} may match too, so this goes ahead only if you skip ${them}`,
+  };
+  const yes = `Skip ${count(tasks)} and ${question.yes.charAt(0).toLowerCase()}${question.yes.slice(1)}`;
+  return { ...question, points: [point, ...question.points], yes };
+}
+
 export function questionOfRetryNow(total: number, command: string | null): Question {
   const title = `Retry ${plural(total, 'task')} now`;
   return {
@@ -278,9 +293,11 @@ const flags: Readonly<Record<string, string>> = { task_type: 'type' };
 /** The equivalent shell command, or null for several ids, which the command does not accept. */
 export function commandOf(change: Change, selection: Selection, before: number): string | null {
   const { ids, ...filter } = selection;
-  const words = Object.entries(filter).map(([name, value]) => {
+  const words = Object.entries(filter).flatMap(([name, value]) => {
     const flag = `--${flags[name] ?? name.replaceAll('_', '-')}`;
-    return value === true ? flag : `${flag} ${shellQuoted(String(value))}`;
+    if (value === true) return flag;
+    const texts = typeof value === 'object' ? conditionTexts(value as Conditions) : [String(value)];
+    return texts.map((text) => `${flag} ${shellQuoted(text)}`);
   });
   if (Array.isArray(ids))
     return ids.length === 1 ? ['conclave', change, String(ids[0]), ...words].join(' ') : null;

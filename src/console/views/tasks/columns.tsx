@@ -3,7 +3,7 @@ import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import type { Limit, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
-import type { Column } from '../../parts/long-list.tsx';
+import { widthOfText, type Column } from '../../parts/long-list.tsx';
 import { clock, duration } from '../../parts/wording.ts';
 import { go, route } from '../../state/route.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
@@ -36,13 +36,18 @@ interface Shape {
   /** No panel is beside it. */
   readonly isWide: boolean;
   readonly isSortedByStay: boolean;
+  /** The columns of the indexed fields of the list's one type. */
+  readonly fields: readonly Column<Task>[];
   /** In characters. */
   readonly longestName: number;
   readonly longestState: number;
 }
 
 /** A column appears with the first row that has something to show in it, and stays. */
-export function useColumns(rows: readonly Task[], key: string, isWide: boolean): readonly Column<Task>[] {
+export function useColumns(
+  rows: readonly Task[],
+  { key, isWide, fields }: Pick<Shape, 'isWide' | 'fields'> & { readonly key: string },
+): readonly Column<Task>[] {
   const seen = useMemo(
     () => ({
       hasRuns: false,
@@ -68,27 +73,30 @@ export function useColumns(rows: readonly Task[], key: string, isWide: boolean):
     seen.longestName = Math.max(seen.longestName, (name ?? target ?? '').length);
   for (const { waiting, at_steps: steps } of rows)
     seen.longestState = Math.max(seen.longestState, (steps ?? waiting?.states ?? []).join(', ').length);
-  const shape = { ...seen, isWide, isSortedByStay: route.value.filter['sort'] === 'entered' };
+  const shape = { ...seen, isWide, fields, isSortedByStay: route.value.filter['sort'] === 'entered' };
   return useMemo(() => columnsOf(shape), Object.values(shape));
-}
-
-/** The pixels of a cell with this many characters, which are mostly lower-case letters and digits. */
-function widthOf(characters: number): number {
-  return 24 + 8 * characters;
 }
 
 function columnsOf(shape: Shape): readonly Column<Task>[] {
   const { hasRuns, hasStates, hasSteps, hasVersions, hasGroups, hasPriorities, hasRunTimes, isWide } = shape;
   // Beside a panel, the reason needs the space of the steps and of one of the two times.
   const hasStay = hasRuns && (isWide || shape.isSortedByStay);
+  // The fields take the space of the type, which is the same in each row, and of the lesser columns.
+  const fields = isWide ? shape.fields : [];
+  const hasSpace = isWide && fields.length === 0;
   const all: readonly (Column<Task> | false)[] = [
     { area: 'status', head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
-    { area: 'type', head: 'Type', width: 120, cell: (task) => <TypeName task={task} /> },
+    fields.length === 0 && {
+      area: 'type',
+      head: 'Type',
+      width: 120,
+      cell: (task) => <TypeName task={task} />,
+    },
     {
       area: 'name',
       head: hasRuns ? <SortHead name="Name" sort="name" /> : 'Target',
       width: 152,
-      ...(isWide && { wanted: widthOf(shape.longestName) }),
+      ...(isWide && { wanted: widthOfText(shape.longestName) }),
       cell: ({ name, target }) => <Titled text={name ?? target} />,
     },
     (hasStates || (hasSteps && isWide)) && {
@@ -98,9 +106,10 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
         ? 120
         : !hasStates
           ? 144
-          : Math.min(hasVersions ? 200 : 280, Math.max(120, widthOf(shape.longestState))),
+          : Math.min(hasVersions ? 200 : 280, Math.max(120, widthOfText(shape.longestState))),
       cell: (task) => <StateOrStep task={task} />,
     },
+    ...fields,
     hasStay && {
       area: 'stay',
       head: <SortHead name="In state" sort="entered" />,
@@ -118,9 +127,9 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
         ),
       },
     hasGroups &&
-      (isWide || !hasRuns) && { head: 'Group', width: 128, cell: ({ group }) => <Titled text={group} /> },
+      (hasSpace || !hasRuns) && { head: 'Group', width: 128, cell: ({ group }) => <Titled text={group} /> },
     hasPriorities &&
-      isWide && { head: 'Priority', width: 72, isNumber: true, cell: ({ priority }) => priority },
+      hasSpace && { head: 'Priority', width: 72, isNumber: true, cell: ({ priority }) => priority },
     { area: 'reason', head: 'Agent or reason', cell: (task) => <Reason task={task} /> },
     (isWide || !hasStay) && {
       area: 'age',
@@ -137,7 +146,7 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
         isNumber: true,
         cell: ({ waiting_ms: ms }) => durationText(ms),
       },
-    isWide &&
+    hasSpace &&
       hasRunTimes && { head: 'Ran', width: 96, isNumber: true, cell: ({ run_ms: ms }) => durationText(ms) },
   ];
   return all.filter((column) => column !== false);

@@ -2,9 +2,11 @@
 import { endStatuses, taskStatuses } from '../../../domain/base/statuses.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import { mapTaskFilters, taskFilterNames, type TaskFilterRow } from '../../../domain/tasks/filters.ts';
+import type { Conditions } from '../../../domain/tasks/where-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { capitalised } from '../../parts/wording.ts';
+import { filteredFields, whereOf } from './field-filters.ts';
 
 /** The filter from the URL. Without a status, it selects tasks that have not ended. */
 export type Filter = Readonly<Record<string, string>>;
@@ -35,22 +37,28 @@ export function orderOf(filter: Filter): string {
   return filter['order'] ?? (hasEnded && filter['sort'] === undefined ? 'newest' : 'oldest');
 }
 
+/** The filter without its status and order, as query parameters. */
+export function choiceOf(filter: Filter): Readonly<Record<string, string | undefined>> {
+  const where = whereOf(filter);
+  const texts = mapTaskFilters((_, name) => filter[name]);
+  return renameKeys({ ...texts, where: where && JSON.stringify(where) }, snakeCase);
+}
+
 export function queryOf(filter: Filter): Readonly<Record<string, string | null | undefined>> {
   const status = statusOf(filter);
   return {
     status: status === 'all' ? null : status,
-    ...renameKeys(
-      mapTaskFilters((_, name) => filter[name]),
-      snakeCase,
-    ),
+    ...choiceOf(filter),
     sort: filter['sort'],
     order: orderOf(filter),
     ...(isArchive(filter) && { archived: 'true', status: null, sort: null }),
   };
 }
 
+export type Chosen = string | number | true | Conditions;
+
 /** The filter for a bulk request, in place of ids. */
-export function selectionOf(filter: Filter): Readonly<Record<string, string | number | true>> {
+export function selectionOf(filter: Filter): Readonly<Record<string, Chosen>> {
   const { type, ...others } = mapTaskFilters(({ value }, name) => typed(value, filter[name]));
   const status = statusOf(filter);
   const all = {
@@ -58,9 +66,10 @@ export function selectionOf(filter: Filter): Readonly<Record<string, string | nu
     // A bulk change skips the tasks that it does not apply to anyway.
     status: status === 'open' || status === 'all' ? undefined : status,
     ...renameKeys(others, snakeCase),
+    where: whereOf(filter),
   };
-  const chosen = Object.entries<string | number | true | undefined>(all).filter(
-    (each): each is [string, string | number | true] => (each[1] ?? '') !== '',
+  const chosen = Object.entries<Chosen | undefined>(all).filter(
+    (each): each is [string, Chosen] => (each[1] ?? '') !== '',
   );
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
 }
@@ -76,7 +85,7 @@ export function canChange(change: Change, status: string): boolean {
 
 /** Whether anything but the status narrows the list. */
 export function isNarrow(filter: Filter): boolean {
-  return taskFilterNames.some((name) => (filter[name] ?? '') !== '');
+  return filteredFields(filter).length > 0 || taskFilterNames.some((name) => (filter[name] ?? '') !== '');
 }
 
 /** A `Choice` of `parts/filters.tsx`. */

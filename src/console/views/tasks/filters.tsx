@@ -1,4 +1,5 @@
 /** The task list's filters. They are stored in the URL, so that a list can be shared. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { read } from '../../api/request.ts';
 import type { Agent, Page, Statechart, TypeSummary } from '../../api/shapes.ts';
@@ -13,8 +14,9 @@ import {
 } from '../../parts/filter-fields.tsx';
 import { Chips, Search } from '../../parts/filters.tsx';
 import { useFetched } from '../../state/fetched.ts';
-import { at, hrefOf, route } from '../../state/route.ts';
+import { at, go, hrefOf, route } from '../../state/route.ts';
 import { overview, time } from '../../state/shown.ts';
+import { withType } from './field-filters.ts';
 import { chipsOf, isArchive } from './filter.ts';
 
 interface Props {
@@ -32,6 +34,8 @@ interface Props {
   readonly hasDiverged: boolean;
   /** The list shows a suspended task with an unread message. */
   readonly hasUnread: boolean;
+  /** The filters on the fields of the chosen type. */
+  readonly children: ComponentChildren;
 }
 
 export function Filters({
@@ -44,6 +48,7 @@ export function Filters({
   codes,
   hasDiverged,
   hasUnread,
+  children,
 }: Props) {
   const { filter } = route.value;
   const crew = useCrew();
@@ -66,7 +71,9 @@ export function Filters({
           name="Type"
           of="type"
           values={[...new Set([...Object.keys(byType), ...handled])].sort()}
+          onChoose={(type) => go({ filter: withType(filter, type) }, false)}
         />
+        {children}
         {(states.length > 0 || filter['state'] !== undefined) && (
           <SelectFilter name="State" of="state" values={states} />
         )}
@@ -92,9 +99,6 @@ export function Filters({
         )}
         {(hasUnread || filter['unread'] !== undefined) && (
           <FlagFilter name="Unread messages" of="unread" all="Any messages" only="With unread messages" />
-        )}
-        {filter['unindexed'] !== undefined && (
-          <FlagFilter name="Unindexed tasks" of="unindexed" all="Indexed or not" only="Only unindexed" />
         )}
         {(filter['status'] === 'cancelled' || filter['unfinished'] !== undefined) && (
           <FlagFilter name="Unfinished runs" of="unfinished" all="Finished or not" only="Only unfinished" />

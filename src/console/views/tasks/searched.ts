@@ -13,13 +13,22 @@ export async function listedBy(
   how: Change,
   selection: Selection,
 ): Promise<{ parts: Selection[]; tasks: Task[] }> {
-  const { task_type: type, now, ...filter } = selection as Readonly<Record<string, string | number | true>>;
+  const { where, skip_unindexed: _, ...plain } = selection;
+  const { task_type: type, now, ...filter } = plain as Readonly<Record<string, string | number | true>>;
   const takesFailed = how === 'retry' && (now ?? filter['diverged']) === undefined;
   const status = filter['status'] ?? (takesFailed ? 'failed' : how === 'delete' ? null : 'open');
   const tasks: Task[] = [];
   let cursor: string | null = null;
   do {
-    const query = { ...filter, type, status, preview: 0, limit: PAGE_MAX, cursor };
+    const query = {
+      ...filter,
+      where: JSON.stringify(where),
+      type,
+      status,
+      preview: 0,
+      limit: PAGE_MAX,
+      cursor,
+    };
     const page: Page<Task> = await read<Page<Task>>('tasks', query);
     tasks.push(...page.items);
     cursor = page.next_cursor;

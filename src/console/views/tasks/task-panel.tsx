@@ -22,6 +22,7 @@ import { Chances } from './chances.tsx';
 import { Share } from './columns.tsx';
 import { Failure } from './failure.tsx';
 import { canChange, type Change } from './filter.ts';
+import { TaskIndex } from './indexed-fields.tsx';
 import { Output } from './output.tsx';
 import { isStuck, lifetimeText, markOf, retriesText } from './standing.ts';
 import { isRun, taskHref, titleOf } from './task-link.ts';
@@ -70,6 +71,7 @@ export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: 
       {why !== null && (
         <Chances task={task} why={why} isPending={task.status === 'pending' && why.limits === undefined} />
       )}
+      <TaskIndex task={task} />
       {source === undefined && <Values task={task} />}
     </Panel>
   );

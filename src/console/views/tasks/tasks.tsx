@@ -15,6 +15,7 @@ import { BulkBar } from './bulk-bar.tsx';
 import { knownLimits, useColumns } from './columns.tsx';
 import { isArchive, isNarrow, queryOf, statusOf } from './filter.ts';
 import { Filters } from './filters.tsx';
+import { FieldFilters, UnindexedNote, useFieldColumns, useIndexedFields } from './indexed-fields.tsx';
 import { NewTask } from './new-task.tsx';
 import { isRun } from './task-link.ts';
 import { TaskPanel } from './task-panel.tsx';
@@ -47,7 +48,12 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
   const { statistics, problem } = tasks;
   const { rows, total } = isCountOnly ? { rows: [], total: null } : tasks;
   const limits = useFetched<Limits>(rows.some(({ status }) => status === 'pending') ? 'limits' : null).data;
-  const columns = useColumns(rows, tasks.key, id === null);
+  const fields = useIndexedFields(filter['type'], rows);
+  const columns = useColumns(rows, {
+    key: tasks.key,
+    isWide: id === null,
+    fields: useFieldColumns(fields, rows),
+  });
   useEffect(() => {
     knownLimits.value = limits?.limits ?? [];
   }, [limits]);
@@ -65,7 +71,10 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
           groups={[...new Set(rows.flatMap(({ group }) => group ?? []))]}
           tags={[...new Set(rows.flatMap(tagsIn))]}
           codes={[...new Set(rows.flatMap(({ error }) => (error === undefined ? [] : codesOf(error))))]}
-        />
+        >
+          <FieldFilters fields={fields} rows={rows} />
+        </Filters>
+        <UnindexedNote count={tasks.unindexed} />
         {isArchive(filter) && <ArchiveNote onGoOn={tasks.goOn} />}
         {problem !== null && (
           <p class="remark bad" role="alert">
@@ -99,7 +108,7 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
             onSee={tasks.see}
           />
         )}
-        <BulkBar rows={rows} total={total} ticks={ticks} onTick={setTicks} />
+        <BulkBar rows={rows} total={total} unindexed={tasks.unindexed} ticks={ticks} onTick={setTicks} />
       </div>
       {id === 'new' ? (
         <NewTask types={Object.keys(statistics?.by_type ?? nothing)} />

@@ -1,8 +1,8 @@
-/** The flag `--where`, such as `model=X`, `firmware<2` or `site=["a","b"]`. Each use adds a condition. */
-import { invalidField } from '../../domain/base/errors.ts';
+/** The conditions of `where` as the command and the console write them, such as `model=X`, `firmware<2` or `site=["a","b"]`. */
+import { invalidField } from '../base/errors.ts';
 import { parseJson } from '../../lib/parse/json.ts';
 
-type Conditions = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+export type Conditions = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
 const operators = { '=': 'in', '<': 'lt', '<=': 'lte', '>': 'gt', '>=': 'gte' } as const;
 
