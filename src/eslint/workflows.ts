@@ -40,7 +40,7 @@ export interface ContextReach {
 }
 
 const waits = ['sleep', 'receive', 'accept', 'call', 'ask', 'request', 'outcome'];
-const recorded = ['step', 'start', 'send', 'cancel', 'cancelReminder', ...waits];
+const recorded = ['step', 'start', 'send', 'sendMany', 'cancel', 'cancelReminder', ...waits];
 const distinctiveOptions = [
   'retries',
   'backoff',
@@ -173,7 +173,9 @@ export class Workflows {
 }
 
 function optionsOf({ kind, call }: RecordedCall): Node | undefined {
-  return call.arguments[{ receive: 1, accept: 1, cancelReminder: 3, send: 3, request: 3 }[kind] ?? 2];
+  return call.arguments[
+    { receive: 1, accept: 1, cancelReminder: 3, send: 3, sendMany: 3, request: 3 }[kind] ?? 2
+  ];
 }
 
 function reachOf(entry: ContextEntry, file: LintedFile): ContextReach {

@@ -7,7 +7,7 @@ import { classesIn } from '../values/errors/error-class.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
 
 /** The position of the options among the arguments of each function that can declare an undo. */
-export const optionsAt = { step: 2, call: 2, start: 2, send: 3, request: 3 } as const;
+export const optionsAt = { step: 2, call: 2, start: 2, send: 3, sendMany: 3, request: 3 } as const;
 
 interface Host {
   readonly rules: () => StepRules;

@@ -393,4 +393,14 @@ export const tasks: readonly Mutant[] = [
       'its limit counts across repeats, and it checks the filter again and skips later tasks',
     ),
   },
+  {
+    breaks: "a workflow's sendMany begins again after its progress has expired",
+    file: 'src/sdk/steps/kinds/send-many.ts',
+    find: 'const continues = mayHaveBegun &&',
+    replace: 'const continues = !mayHaveBegun &&',
+    tests: of(
+      'simulation/tasks/send-many',
+      "a workflow's step does not begin again when its progress has expired",
+    ),
+  },
 ];

@@ -1,10 +1,20 @@
 /** The progress of `sendMany`, by which a repeat or another leader continues it. */
+import { HOUR_MS } from '../../lib/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 
 export const BULK_SENDS_MAX = 10_000;
+
+/** How long the progress lasts after its latest change. */
+export const progressKeptMs = {
+  withKey: 72 * HOUR_MS,
+  /** Nobody can repeat the call, so it need only outlast the retries of a request. */
+  withoutKey: HOUR_MS,
+  /** The step has its record, so only a late copy of a request can still come. */
+  afterStep: 60_000,
+};
 
 /** The tasks that could not take the message for one reason. */
 export interface Unreached {

@@ -9,6 +9,7 @@ import {
   type StoredIndexValue,
   type TaskIndex,
 } from '../../domain/base/task-index.ts';
+import type { TaskChoice } from '../../domain/tasks/filters.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 
@@ -29,6 +30,26 @@ export interface IndexedType<Fields = IndexFields> {
   /** Only for the compiler. */
   readonly '~index'?: Fields;
 }
+
+/** A time may also be a text, as in the filter `since`. */
+type Bound<Value> = Value extends Date ? Date | string : Value extends number ? number : never;
+
+/** For each field, a value that it must equal, or conditions that must all hold. Only a number or date is within a bound. */
+export type Where<Fields = IndexFields> = {
+  readonly [Name in keyof Fields]?:
+    | Fields[Name]
+    | ({ readonly in?: readonly Fields[Name][] } & {
+        readonly [Operator in 'lt' | 'lte' | 'gt' | 'gte']?: Bound<Fields[Name]>;
+      });
+};
+
+/** A filter whose `type` may be a definition, which then types `where`. */
+export type TypedFilter<Filter, Fields = IndexFields> = Omit<Filter, 'type' | 'where'> & {
+  /** Type of the task, or its definition. */
+  readonly type?: string | IndexedType<Fields> | undefined;
+  /** Conditions on the fields of the type's `index`. */
+  readonly where?: NoInfer<string extends keyof Fields ? TaskChoice['where'] : Where<Fields>> | undefined;
+};
 
 export function indexCheck(value: unknown): string | null {
   const entries = isRecord(value) ? Object.entries(value) : [];

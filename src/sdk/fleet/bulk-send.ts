@@ -2,78 +2,69 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { codecFor, markedMessageFor } from '../../values/codec.ts';
-import type { RequestBody } from '../../wire/operations.ts';
+import type { AnswerTo, RequestBody } from '../../wire/operations.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { definitionOf } from '../definition/definition.ts';
 import { sentFilter } from '../definition/typed-filter.ts';
 import { isTaskType, versionFieldsOf } from '../definition/typed-tasks.ts';
-import { flag } from '../options/option-values.ts';
 import { copyOfRequest } from '../requests/large-values.ts';
+import {
+  sendManyChecks,
+  type SendManyOptions,
+  type SendManyResult,
+  type StepSending,
+} from '../tasks/bulk-send.ts';
 import type { CountFilter } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { checkedMessage } from './tasks.ts';
 
-export interface SendManyOptions {
-  /** Names the whole operation for three days. A call with the same key, filter and message continues it. Default: each call is a new one. */
-  readonly idempotencyKey?: string | undefined;
-  /** The most tasks that get the message, over all calls with the key. Default: no limit. */
-  readonly limit?: number | undefined;
-  /** Only counts the tasks to which this call would send. Default false. */
-  readonly dryRun?: boolean | undefined;
-  /** With `where`: leaves out the unindexed tasks. Default: it throws `CONFLICT` while one of them is open. */
-  readonly skipUnindexed?: boolean | undefined;
-}
-
-export interface SendManyResult {
-  /** Number of tasks that have been sent the message, over all calls with the key. */
-  readonly count: number;
-  /** The matching tasks that could not take it, by reason, each with the id of the first. A repeat does not try them again. */
-  readonly unreached: readonly {
-    readonly reason: 'failed' | 'mailboxFull';
-    readonly count: number;
-    readonly example: string;
-  }[];
-  /** Only with `where`: number of tasks that match the rest of the filter, and are unindexed. */
-  readonly unindexed?: number;
-}
+type Request = RequestBody<'sendMany'>;
 
 export async function sendMany(
   session: FleetSession,
   filter: object,
   message: unknown,
   options: SendManyOptions,
+  { signal, ...ofStep }: Partial<StepSending> = {},
 ): Promise<SendManyResult> {
   checkObject(filter, 'filter');
-  checkNames<SendManyOptions>(options, {
-    idempotencyKey: true,
-    limit: true,
-    dryRun: flag,
-    skipUnindexed: flag,
-  });
+  checkNames<SendManyOptions>(options, sendManyChecks);
   const given = isRecord(filter) ? filter['type'] : undefined;
   const type = isTaskType(given) ? given : null;
   const outbound = { ...markedMessageFor(type, message), ...versionFieldsOf(type) };
   // A copy, because the caller may change its arguments between batches.
-  let body = copyOfRequest({
+  const request = copyOfRequest({
     ...sentFilter<CountFilter>(filter),
     ...session.carrier.message(outbound),
     ...options,
+    ...ofStep,
     key: session.random.id(),
     sendMany: true,
-  }) as RequestBody<'sendMany'>;
+  }) as Request;
   await checkMessage(session, type, message, outbound);
-  for (let count = 0; ; body = { ...body, continues: true }) {
-    const sent = count;
-    const { isDone, ...result } = await session.caller.call('sendMany', body).catch((error: unknown) => {
-      if (sent === 0 || !(error instanceof ConclaveError)) throw error;
+  return sendInBatches((body) => {
+    signal?.throwIfAborted();
+    return session.caller.call('sendMany', body);
+  }, request);
+}
+
+/** `ask` sends one batch. If it throws, so does this function. */
+export async function sendInBatches(
+  ask: (body: Request) => Promise<AnswerTo<'sendMany'>>,
+  request: Request,
+): Promise<SendManyResult> {
+  for (let [body, sent] = [request, 0]; ; body = { ...request, continues: true }) {
+    const before = sent;
+    const { isDone, ...result } = await ask(body).catch((error: unknown) => {
+      if (before === 0 || !(error instanceof ConclaveError)) throw error;
       throw new ConclaveError(
         error.code,
-        `${sent} tasks were sent the message, then a batch failed: ${error.message}`,
+        `${before} tasks were sent the message, then a batch failed: ${error.message}`,
         { cause: error },
       );
     });
     if (isDone) return result;
-    ({ count } = result);
+    sent = result.count;
   }
 }
 

@@ -174,7 +174,7 @@ function refuseSteps<Context extends object>(context: Context, type: string): Co
   const refuse = (): unknown => refuseCode(context, `tasks.${type}`, `uses a step or wait: ${USE_WORKFLOW}`);
   steps.step = steps.sleep = steps.call = steps.ask = steps.receive = steps.accept = refuse;
   steps.request = steps.start = steps.send = steps.outcome = steps.cancel = steps.cancelReminder = refuse;
-  steps.commit = steps.undoAll = refuse;
+  steps.sendMany = steps.commit = steps.undoAll = refuse;
   return context;
 }
 

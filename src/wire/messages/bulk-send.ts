@@ -2,9 +2,9 @@
 import { omitted } from '../../domain/base/field-tables.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
-import { Count, key, TypeName } from './fields.ts';
+import { Count, Id, key, TypeName } from './fields.ts';
 import { BulkSchema, taskChoice, TasksSchema } from './tasks.ts';
-import { carriedFields, Label, uploadFields, versionFields } from './workflows.ts';
+import { carriedFields, Label, StepKey, uploadFields, versionFields } from './workflows.ts';
 
 /** A text search has no bound on its work. */
 export const recipientFilter = {
@@ -24,7 +24,9 @@ export const BulkSendSchema = Closed({
   typeMarks: uploadFields.typeMarks,
   ...versionFields,
   ...carriedFields,
-  /** One of the two keys names the whole operation, and is the same in each request. */
+  /** The step of a workflow that sends. The request is refused unless that attempt is open. */
+  from: Type.Optional(Closed({ id: Id, attempt: Count, step: StepKey })),
+  /** The first of `idempotencyKey`, `from.step` and `key` names the whole operation, and is the same in each request. */
   idempotencyKey: Type.Optional(Label),
   key,
   /** An earlier request has been answered. The leader then refuses to begin again. */

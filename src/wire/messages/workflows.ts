@@ -45,6 +45,8 @@ import { TaskIndexSchema } from './task-index.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
+/** The `key` that a step's function gets. */
+export const StepKey = Type.String({ minLength: 1, maxLength: 1_024 });
 
 const {
   type: _,
@@ -313,6 +315,8 @@ export const ChangesSchema = Closed({
   cancelTask: Type.Optional(AddressSchema),
   /** That task may be an actor that has a state. */
   forcesCancel: Type.Optional(Type.Literal(true)),
+  /** The `from.step` of each `sendMany` whose result is among the values. The leader then forgets its progress. */
+  sentMany: Type.Optional(Type.Array(StepKey)),
   /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. */
   answers: Type.Optional(
     Type.Array(

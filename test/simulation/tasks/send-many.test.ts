@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { z } from 'zod';
 import { FORMAT_FLOOR } from '../../../src/domain/base/format-table.ts';
-import { bulkSendOf } from '../../../src/domain/messages/decide-bulk-send.ts';
-import { DoNotRetry } from '../../../src/index.ts';
+import { bulkSendOf, senderOf } from '../../../src/domain/messages/decide-bulk-send.ts';
+import { defineWorkflow, DoNotRetry } from '../../../src/index.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import { actorFleet } from '../support/actor-fleet.ts';
 import { MINUTE, SECOND, valueFleet } from '../support/value-fleet.ts';
@@ -137,4 +137,89 @@ test('the previous format refuses it', async () => {
   const { fleet, counts } = await counters(1, { settings: { formatMax: FORMAT_FLOOR } });
   await expect(fleet.sendMany({ type: 'counter' }, add)).rejects.toMatchObject({ code: 'CONFLICT' });
   expect(await counts()).toEqual([1]);
+});
+
+/** A fleet of counters in which the agent `cas` runs this workflow. */
+async function withWorkflow(size, run, methods = {}) {
+  const all = await counters(size, {}, methods);
+  const flow = defineWorkflow('flow');
+  const tasks = [flow.handle((task, context) => run(all.counter, context, task))];
+  const joinWorker = (id) => all.join(id, { tasks, electable: false });
+  await joinWorker('cas');
+  return { ...all, flow, joinWorker };
+}
+
+test('a workflow rolls out in waves, with one record for each', async () => {
+  const { fleet, flow, counts, state } = await withWorkflow(5, async (type, { sendMany, sleep, uuid }) => {
+    const sent = [];
+    for (const limit of [2, 4]) {
+      const options = { idempotencyKey: uuid('rollout'), limit };
+      sent.push(
+        (await sendMany(`wave ${limit}`, { type, where: { count: { lt: 50 } } }, add, options)).count,
+      );
+      await sleep(`watch ${limit}`, MINUTE);
+    }
+    await sleep('stay', 60 * MINUTE);
+    return sent;
+  });
+  const run = await fleet.submit(flow);
+  expect(await counts()).toEqual([11, 11, 1, 1, 1]);
+  const { saved } = state.tasks.get(run.id).durable;
+  expect([...saved.keys()].filter((name) => name.startsWith('wave'))).toEqual(['wave 2']);
+  expect(await run.result()).toEqual([2, 4]);
+  expect(await counts()).toEqual([11, 11, 11, 11, 1]);
+});
+
+const large = { type: 'measure', argument: 'x'.repeat(5_000) };
+const measuring = { measure: ({ state }, text) => (state.count += text.length) };
+
+/** Crashes the workflow's agent after its first batch. */
+async function crashedStep() {
+  const all = await withWorkflow(12, (type, { sendMany }) => sendMany('all', { type }, large), measuring);
+  const { fleet, flow, events, pass, hostOf } = all;
+  const run = await fleet.submit(flow, undefined, { carried: { tenant: 'a' } });
+  for (let ms = 0; ms < SECOND && events('bulkSend.advanced').length === 0; ms += 1) await pass(1);
+  hostOf('cas').crash();
+  await pass(SECOND);
+  expect(events('bulkSend.advanced').at(-1).count).toBeLessThan(12);
+  return { ...all, run };
+}
+
+test("a workflow's step continues after a crash, and then frees the place of its progress", async () => {
+  const { run, joinWorker, counts, state, events } = await crashedStep();
+  await joinWorker('dan');
+  expect(await run.result()).toEqual({ count: 12, unreached: [] });
+  expect([...state.bulkSends.values()].map(({ expiresAt }) => expiresAt <= state.at + MINUTE + 1)).toEqual([
+    true,
+  ]);
+  expect(new Set(await counts())).toEqual(new Set([5_001]));
+  const sent = events('task.messaged').filter(({ from }) => from === run.id);
+  expect(sent.map(({ carried }) => carried)).toEqual(Array(12).fill({ tenant: 'a' }));
+  expect(new Set(sent.map(({ keySeed }) => keySeed)).size).toBe(12);
+  expect(senderOf(state, { id: run.id, attempt: 1 }).problem).toMatchObject({ code: 'CONFLICT' });
+});
+
+test("a workflow's step does not begin again when its progress has expired", async () => {
+  const { run, joinWorker, counts, pass } = await crashedStep();
+  const before = await counts();
+  await pass(73 * 60 * MINUTE);
+  await joinWorker('dan');
+  expect(await run.outcome()).toMatchObject({ status: 'failed', error: { code: 'CONFLICT' } });
+  expect(await counts()).toEqual(before);
+});
+
+test("a workflow's step waits for an unindexed task, and throws a mistake at once", async () => {
+  const { fleet, flow, actors, counts } = await withWorkflow(
+    2,
+    async (type, { sendMany }) => [
+      await sendMany('wrong', { type, where: { nothing: 1 } }, add).catch(({ code }) => code),
+      await sendMany('right', { type, where: { count: 1 } }, add),
+    ],
+    { set: ({ state }, count) => void (state.count = count) },
+  );
+  await actors[0].call('set', 'x'.repeat(200));
+  const run = await fleet.submit(flow);
+  expect((await counts())[1]).toBe(1);
+  await actors[0].call('set', 1);
+  expect(await run.result()).toEqual(['INVALID', { count: 2, unreached: [], unindexed: 0 }]);
 });

@@ -2,18 +2,21 @@
 import { accepted, type Verdict } from '../../../domain/base/decision.ts';
 import { ConclaveError, errorOf, invalidField, problemOf } from '../../../domain/base/errors.ts';
 import { picked } from '../../../domain/base/field-tables.ts';
+import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { digestedFields } from '../../../domain/base/message-fields.ts';
-import { bytesInEntry } from '../../../domain/base/sizes.ts';
-import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import type { BulkSend } from '../../../domain/messages/bulk-sends-model.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { progressKeptMs, type BulkSend } from '../../../domain/messages/bulk-sends-model.ts';
 import {
   bulkSendOf,
   decideBulkSend,
+  keyOfStep,
+  senderOf,
   type BulkSendRequest,
+  type SendingStep,
 } from '../../../domain/messages/decide-bulk-send.ts';
 import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
-import { HOUR_MS } from '../../../lib/duration.ts';
+import { carriedByTask } from '../../../domain/tasks/inherit-carried.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
 import { fromJsonText } from '../../../wire/encoding/json-text.ts';
@@ -22,14 +25,10 @@ import type { AnswerTo, RequestOf } from '../../../wire/operations.ts';
 import { submitterOf } from '../../../wire/subjects.ts';
 import type { CatalogFilter } from '../../reads/indexes/catalog.ts';
 import type { Leader } from '../leader.ts';
-import { bytesOfOutgoing, checkSize, readOutgoing } from '../requests/read-changes.ts';
+import { bytesOfOutgoing, bytesOfProgress, checkSize, readOutgoing } from '../requests/read-changes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 
 const BATCH_MAX = 500;
-/** Nobody can repeat a call that has no idempotency key, so its record need only outlast the retries of a request. */
-const keptMs = { withKey: 72 * HOUR_MS, withoutKey: HOUR_MS };
-/** The event of the progress, without its key. */
-const PROGRESS_BYTES = bytesInEntry.event + 400;
 const filterNames = Object.keys(recipientFilter) as (keyof typeof recipientFilter)[];
 
 interface Sending {
@@ -46,6 +45,7 @@ type Answer = AnswerTo<'sendMany'>;
 export function sendMany(leader: Leader, body: RequestOf<'sendMany'>, message: Incoming): void {
   const { requestQueue, queries, options } = leader;
   const { limit = Infinity } = body;
+  const from = body.from as SendingStep | undefined;
   let sending: Sending;
   try {
     sending = readSending(leader, body, message);
@@ -75,6 +75,8 @@ export function sendMany(leader: Leader, body: RequestOf<'sendMany'>, message: I
   requestQueue.decide<Answer>(message, {
     bytes,
     decide: (context): Verdict<Answer> => {
+      const sender = from && senderOf(context.state, from);
+      if (sender?.kind === 'refused') return sender;
       const begun = bulkSendOf(context.state, context.at, request);
       if (begun.kind === 'refused') return begun;
       const before = begun.value;
@@ -86,6 +88,8 @@ export function sendMany(leader: Leader, body: RequestOf<'sendMany'>, message: I
       const recipients = within(before).take(size).toArray();
       const verdict = decideBulkSend(context, before, {
         outgoing,
+        from,
+        isKeyed: body.idempotencyKey !== undefined,
         recipients,
         isLast: recipients.length < size,
       });
@@ -102,25 +106,40 @@ function readSending(
   message: Incoming,
 ): Sending {
   const { settings, bus, subjects } = options;
-  const { idempotencyKey } = body;
-  const key = idempotencyKey ?? body.key;
+  const from = body.from as SendingStep | undefined;
+  const lasting = body.idempotencyKey ?? (from && keyOfStep(from.id, from.step));
+  const key = lasting ?? body.key;
   if (key === undefined) throw invalidField('idempotencyKey', 'is required, unless there is a key');
   const choice = picked(body, filterNames);
   const to = { id: '' as TaskId };
   const outgoing = readOutgoing({ ...body, to }, '', { message, settings, state, upload: () => null });
-  const submitter = submitterOf(subjects, message);
-  if (submitter !== undefined) Object.assign(outgoing, { submitter });
-  const [each, fixed] = [bytesOfOutgoing(outgoing, state), PROGRESS_BYTES + valueBytes(key)];
+  const content = fromJsonText(outgoing.data as Parameters<typeof fromJsonText>[0]);
+  const digest = digestOfValue({ choice, content, ...digestedFields(outgoing) });
+  Object.assign(
+    outgoing,
+    from ? inheritedFrom(state, from) : given({ submitter: submitterOf(subjects, message) }),
+  );
+  const [each, fixed] = [bytesOfOutgoing(outgoing, state), bytesOfProgress(key)];
   const bytesMax = entryBytesMaxOf(settings, bus);
   checkSize('the request', each + fixed, bytesMax);
   // Half of the entry is left for other work.
   const batchMax = Math.max(1, Math.min(BATCH_MAX, Math.floor((bytesMax / 2 - fixed) / each)));
-  const content = fromJsonText(outgoing.data as Parameters<typeof fromJsonText>[0]);
   const request = {
     key,
-    digest: digestOfValue({ choice, content, ...digestedFields(outgoing) }),
-    keptMs: idempotencyKey === undefined ? keptMs.withoutKey : keptMs.withKey,
+    digest,
+    keptMs: lasting === undefined ? progressKeptMs.withoutKey : progressKeptMs.withKey,
     continues: body.continues === true,
   };
   return { request, filter: queries.resolve(choice), outgoing, batchMax, bytes: fixed + batchMax * each };
+}
+
+/** Whoever may send can name any open attempt, so the submitter of its task does not count as verified. Throws `CONFLICT`. */
+function inheritedFrom(state: FleetState, from: SendingStep): Partial<OutgoingMessage> {
+  const sender = senderOf(state, from);
+  if (sender.kind === 'refused') throw errorOf(sender.problem);
+  const { spec } = sender.value;
+  return {
+    ...carriedByTask(spec),
+    ...(spec.submitter && { submitter: { ...spec.submitter, isVerified: false } }),
+  };
 }

@@ -173,6 +173,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       awaits: changes.awaits as TaskChanges['awaits'],
       cancelTask: changes.cancelTask as TaskChanges['cancelTask'],
       forcesCancel: changes.forcesCancel,
+      sentMany: changes.sentMany,
       cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
       answers: changes.answers?.map(({ number, value, valueUpload: upload, typeMarks, isError }) => ({
         number,
@@ -336,6 +337,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const { reminder } of changes.cancelReminders ?? [])
     bytes += bytesInEntry.event + valueBytes(reminder);
   if (changes.cancelTask !== undefined) bytes += 2 * bytesInEntry.event;
+  for (const key of changes.sentMany ?? []) bytes += bytesOfProgress(key);
   if (changes.awaits !== undefined) {
     const { key, read: result } = changes.awaits;
     bytes +=
@@ -412,6 +414,11 @@ export function defaultsBytesIn(state: FleetState, { children, starts, sends }: 
     ...(sends ?? []).flatMap(({ to, orStart }) => (orStart !== undefined && 'type' in to ? to.type : [])),
   ];
   return sumOf(types, (type) => defaultsBytesOf(state, type));
+}
+
+/** Upper bound of the event that stores the progress of the `sendMany` with this key. */
+export function bytesOfProgress(key: string): number {
+  return bytesInEntry.event + 400 + valueBytes(key);
 }
 
 export function bytesOfOutgoing(outgoing: OutgoingMessage, state: FleetState): number {

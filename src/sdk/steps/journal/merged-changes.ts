@@ -22,6 +22,7 @@ const rules: Rules = {
   awaits: latest,
   cancelTask: latest,
   forcesCancel: latest,
+  sentMany: joined,
   answers: joined,
   accepted: joined,
   refused: joined,

@@ -31,7 +31,7 @@ export interface End {
   /** What is saved, or null if later attempts derive the outcome from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
-  readonly changes?: Pick<Changes, 'read' | 'cancel' | 'answers' | 'accepted'>;
+  readonly changes?: Pick<Changes, 'read' | 'cancel' | 'answers' | 'accepted' | 'sentMany'>;
   /** Estimated size of the record's value. */
   readonly bytes?: number;
   /**
