@@ -1,13 +1,13 @@
 /**
  * Archiving everything at once changes no effect or answer. Two fleets get the same random requests, with deletions and a restore. One
- * keeps everything in memory. The other archives eagerly, compacts its stream, loses its leader and has read errors.
+ * keeps everything in memory. The other archives eagerly, also its idle tasks, compacts its stream, loses its leader and has read errors.
  * `make differential SEEDS=n` runs a further seed for every ten, and `SEED=n` runs one.
  */
 import { expect, test } from 'vitest';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom, simulateFleet } from '../../src/simulation/index.ts';
 import { fewProbes } from '../simulation/support/idle.ts';
-import { eager } from './support/eager.ts';
+import { eager, eagerlyCold } from './support/eager.ts';
 import { randomRequest, shopWith } from './support/random-requests.ts';
 
 const FIXED_SEEDS = 2;
@@ -27,7 +27,12 @@ async function play(seed, isEager) {
   const ledger = simulation.world.ledger('default');
   const [requests, faults] = [new SeededRandom(seed), simulation.world.random('faults')];
   const [effects, ids, answers, errors] = [new Map(), [], [], []];
-  const settings = { ...fewProbes, formatDelayMs: 1, valueGraceMs: 10_000, ...(isEager && eager) };
+  const settings = {
+    ...fewProbes,
+    formatDelayMs: 1,
+    valueGraceMs: 10_000,
+    ...(isEager && { ...eager, ...eagerlyCold }),
+  };
   const log = { ...silentLog, error: ({ err }) => err && errors.push(err.stack) };
   const join = () => simulation.joinFleet({ id: 'ada', slots: 8, tasks: shopWith(effects), settings, log });
   const restart = async (meanwhile) => {

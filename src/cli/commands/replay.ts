@@ -212,7 +212,7 @@ function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boole
 
 function isAboutTask(event: LedgerEvent, id: string): boolean {
   if (event.type === 'proposal.opened') return event.proposal.task === id;
-  if (event.type === 'archive.recalled') return event.row.kind === 'run' && event.row.id === id;
+  if (event.type === 'archive.recalled') return event.row.kind !== 'key' && event.row.id === id;
   if (removesTasks(event)) return event.ids.some((each) => each === id);
   return (
     taskOf(event) === id ||

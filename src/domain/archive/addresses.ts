@@ -3,8 +3,9 @@ import { chainOf, type Brand, type TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 import { nameKeyOf } from '../workflows/names.ts';
-import type { ArchiveRow, RunRow } from './rows.ts';
+import type { ArchiveRow, TaskRow } from './rows.ts';
 import type { Lookup } from '../base/missed-lookups.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** Index records hold hashes of these texts, so changing one needs a new ledger format. */
 export type ArchiveAddress = Brand<string, 'ArchiveAddress'>;
@@ -39,14 +40,16 @@ export function mayBeIn(
   { kind, type }: { readonly kind: string; readonly type: string },
   address: ArchiveAddress,
 ): boolean {
-  if (address.startsWith('name ')) return kind === 'run' && address.startsWith(addressOfName(type, ''));
-  return address.startsWith('id ') === (kind === 'run');
+  if (address.startsWith('name ')) return kind !== 'key' && address.startsWith(addressOfName(type, ''));
+  return address.startsWith('id ') === (kind !== 'key');
 }
 
 /** Whether the state has the record. The archive then has no live row with its address. */
 export function isInMemory(state: FleetState, lookup: Lookup): boolean {
-  if ('id' in lookup)
-    return state.tasks.has(lookup.id as TaskId) || keptSuccessorOf(state, lookup.id as TaskId) !== undefined;
+  if ('id' in lookup) {
+    const id = lookup.id as TaskId;
+    return !isCold(state, id) && (state.tasks.has(id) || keptSuccessorOf(state, id) !== undefined);
+  }
   return 'key' in lookup ? state.keys.has(lookup.key) : state.names.has(nameKeyOf(lookup.type, lookup.name));
 }
 
@@ -58,6 +61,6 @@ export function addressesOf(row: ArchiveRow): ArchiveAddress[] {
 }
 
 /** Whether the id is that of the run, or of an earlier task of its chain. An id that was never given out may have the same address. */
-export function answersToId({ id: latest, first = latest }: RunRow, id: string): boolean {
+export function answersToId({ id: latest, first = latest }: TaskRow, id: string): boolean {
   return addressOfId(id) === addressOfId(latest) && first <= id && id <= latest;
 }

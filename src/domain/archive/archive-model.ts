@@ -31,6 +31,8 @@ export interface Block {
   readonly onceEndedTo: number | null;
   /** Each of its rows has `isReduced`. */
   readonly isReduced?: true;
+  /** Only of cold rows with timers: a ledger time that is not later than the `dueAt` of any live row. */
+  readonly dueAt?: number;
 }
 
 /** A record with the summaries of many blocks, from which directories load. Replaced, never changed in place. */
@@ -64,13 +66,15 @@ export interface StoredBlock {
 
 export interface ArchiveEvents {
   /**
-   * The runs with these `ids`, or these `keys`, leave the state. They are the block's live rows, in their order.
-   * Or it has so many `moved` rows, which the same entry has dropped from other blocks.
+   * The tasks with these `ids`, or these `keys`, leave the state. They are the block's live rows, in their order.
+   * Or it has so many `moved` rows, which the same entry has dropped from other blocks. Cold rows are never dropped, so they leave
+   * the blocks in `from` with this event.
    */
   'archive.written': StoredBlock & {
     readonly ids: readonly TaskId[];
     readonly keys: readonly string[];
     readonly moved?: number;
+    readonly from?: readonly { readonly id: number; readonly rows: readonly number[] }[];
   };
   /** Row number `index` of the block is dead, and its record is in the state again. */
   'archive.recalled': { readonly block: number; readonly index: number; readonly row: ArchiveRow };
@@ -95,7 +99,7 @@ export interface ArchiveState {
   /** By id, oldest first. */
   readonly blocks: Map<number, Block>;
   blocksCreated: number;
-  /** The live rows of each kind, and the length of all blocks and index records. */
+  /** The live rows of each kind, and the length of their blocks and of all index records. */
   archivedRuns: number;
   archivedKeys: number;
   archiveBytes: number;
@@ -108,7 +112,7 @@ export interface ArchiveState {
 
 const blockRow = rowOf<Block>('a block', {
   id: column.count,
-  kind: column.oneOf(['run', 'key']),
+  kind: column.oneOf(['run', 'key', 'cold']),
   type: column.text(),
   record: column.row(referenceRow),
   indexedIn: column.numberOrNull,
@@ -121,6 +125,7 @@ const blockRow = rowOf<Block>('a block', {
   keptTo: column.numberOrNull,
   onceEndedTo: column.numberOrNull,
   isReduced: column.added(),
+  dueAt: column.added(),
 });
 
 const indexRow = rowOf<IndexRecord>('an index record', {
@@ -132,10 +137,13 @@ const indexRow = rowOf<IndexRecord>('an index record', {
 
 export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
   events: {
-    'archive.written': internal(({ block }) => `${counted(block.liveRows, block.kind)} moved to the archive`),
+    'archive.written': internal(
+      ({ block }) =>
+        `${counted(block.liveRows, block.kind === 'cold' ? 'idle task' : block.kind)} moved to the archive`,
+    ),
     // A key is the text of a caller, so it is not shown.
     'archive.recalled': internal(
-      ({ row }) => `${row.kind === 'run' ? `task ${row.id}` : 'a key'} was read from the archive`,
+      ({ row }) => `${row.kind === 'key' ? 'a key' : `task ${row.id}`} was read from the archive`,
     ),
     'archive.dropped': internal(() => 'records were dropped from the archive'),
     'archive.rewritten': internal(({ block }) => `block ${block.id} of the archive was rewritten`),

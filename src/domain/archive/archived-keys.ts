@@ -9,10 +9,16 @@ import { largeBytesOf, type StoredAnswer } from '../answers/answers-model.ts';
 import { idsIn } from '../base/id-runs.ts';
 import type { FleetState, Remembered } from '../base/state.ts';
 import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
-import { isOpen, isStillNeeded, messageOf, removeKey, restoreKey } from '../keys/key-lifetimes.ts';
+import {
+  isOpen,
+  isStillNeeded,
+  messageOf,
+  removeKey,
+  restoreKey,
+  recipientOf,
+} from '../keys/key-lifetimes.ts';
 import { addKeyRecipient, keyRecipientOf, phaseOf } from '../keys/key-recipients.ts';
 import { arrivalTime } from '../restores/hold.ts';
-import { peekLatestOf } from '../workflows/chains.ts';
 import type { Block } from './archive-model.ts';
 import type { KeyRow } from './rows.ts';
 import { lifeEndOf, OF_SUBMITS } from '../keys/lasting-keys.ts';
@@ -113,7 +119,7 @@ function expiryOf(state: FleetState, row: KeyRow, at: number): number {
   if (message === undefined || restart === undefined) return expiresAt;
   const wasLasting = isGenerated !== true && restart.numbered - message.number < KEYED_MESSAGES_KEPT;
   if (!wasLasting && expiresAt <= restart.since) return expiresAt;
-  const task = peekLatestOf(state, message.id);
+  const task = recipientOf(state, message);
   const isNeeded = task !== undefined && isStillNeeded(state, task, message.number);
   return Math.max(expiresAt, (isNeeded ? at : restart.at) + windowMs);
 }

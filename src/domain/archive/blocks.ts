@@ -32,7 +32,13 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
     keptTo: kept.length === 0 ? null : Math.max(...kept),
     onceEndedTo: onceEnds.length === 0 ? null : Math.max(...onceEnds),
     ...(live.every((row) => row.kind === 'run' && row.isReduced === true) && { isReduced: true }),
+    ...dueTimeAmong(live),
   };
+}
+
+export function dueTimeAmong(rows: readonly ArchiveRow[]): Pick<Block, 'dueAt'> {
+  const times = rows.flatMap((row) => (row.kind === 'cold' ? (row.dueAt ?? []) : []));
+  return times.length === 0 ? {} : { dueAt: Math.min(...times) };
 }
 
 export function isLiveRow({ live }: Pick<Block, 'live'>, index: number): boolean {
@@ -88,6 +94,7 @@ export function clearRows(state: FleetState, block: Block, rows: readonly number
 
 /** Like `clearRows`, for rows whose records are gone for good. Default: all that are live. */
 export function dropRows(state: FleetState, block: Block, rows?: readonly number[]): void {
+  assert(block.kind !== 'cold', 'a cold task is dropped');
   if (rows === undefined) removeBlock(state, block);
   else clearRows(state, block, rows);
   if (block.kind === 'run') state.counts.tasksDropped += rows?.length ?? block.liveRows;
@@ -99,14 +106,27 @@ export function rewriteBlock(state: FleetState, block: Block): void {
     block.kind === kind && block.type === type && block.liveRows <= liveRows,
     'a rewritten block gains rows',
   );
+  assert(kind !== 'cold' || block.liveRows === liveRows, 'a rewritten block loses a cold task');
   leaveIndexRecord(state, blockOf(state, block.id));
   setBlock(state, { ...block, indexedIn: null });
   if (kind === 'run') state.counts.tasksDropped += liveRows - block.liveRows;
 }
 
-function count(state: FleetState, { kind, liveRows, record }: Block, sign: 1 | -1): void {
+function count(state: FleetState, { kind, type, liveRows, record }: Block, sign: 1 | -1): void {
+  state.liveValueBytes += sign * record.length;
+  if (kind === 'cold') {
+    state.coldBytes += sign * record.length;
+    countColdTasks(state, type, sign * liveRows);
+    return;
+  }
   state[kind === 'run' ? 'archivedRuns' : 'archivedKeys'] += sign * liveRows;
   if (kind === 'run') state.archivedRunBytes += sign * record.length;
   state.archiveBytes += sign * record.length;
-  state.liveValueBytes += sign * record.length;
+}
+
+function countColdTasks(state: FleetState, type: string, added: number): void {
+  const tasks = (state.coldTypes.get(type)?.tasks ?? 0) + added;
+  state.coldTasks += added;
+  if (tasks > 0) state.coldTypes.set(type, { type, tasks });
+  else state.coldTypes.delete(type);
 }

@@ -9,12 +9,12 @@ import { obstacleToArchiving } from './obstacles.ts';
 
 export function checkArchive(state: FleetState, check: InvariantCheck): void {
   const { blocks, blocksCreated, archivedRuns, archivedKeys, archiveBytes } = state;
-  const counted = { run: 0, key: 0, bytes: 0, runBytes: 0 };
+  const counted = { run: 0, key: 0, cold: 0, bytes: 0, runBytes: 0, coldBytes: 0 };
   const indexed = new Map<number | null, number>();
   for (const block of blocks.values()) {
     checkBlock(state, block, check);
     counted[block.kind] += block.liveRows;
-    counted.bytes += block.record.length;
+    counted[block.kind === 'cold' ? 'coldBytes' : 'bytes'] += block.record.length;
     if (block.kind === 'run') counted.runBytes += block.record.length;
     indexed.set(block.indexedIn, (indexed.get(block.indexedIn) ?? 0) + 1);
   }
@@ -33,6 +33,8 @@ export function checkArchive(state: FleetState, check: InvariantCheck): void {
   );
   check(isAscending([...blocks.keys(), blocksCreated - 1]), 'the blocks are not in the order of their ids');
   check(counted.run === archivedRuns, `archivedRuns wrongly says ${archivedRuns}`);
+  check(counted.cold === state.coldTasks, `coldTasks wrongly says ${state.coldTasks}`);
+  check(counted.coldBytes === state.coldBytes, `coldBytes wrongly says ${state.coldBytes}`);
   check(counted.key === archivedKeys, `archivedKeys wrongly says ${archivedKeys}`);
   check(counted.bytes === archiveBytes, `archiveBytes wrongly says ${archiveBytes}`);
   for (const id of state.recalledRuns.keys())
@@ -87,5 +89,7 @@ export function recallProblem(
     block.type === row.type &&
     block.endedFrom <= row.endedAt &&
     row.endedAt <= block.endedTo;
-  return belongs ? null : `a recalled row does not belong to block ${id}`;
+  if (!belongs) return `a recalled row does not belong to block ${id}`;
+  const isLate = row.kind === 'cold' && (block.dueAt ?? Infinity) > (row.dueAt ?? Infinity);
+  return isLate ? `the timer of block ${id} is later than that of task ${row.id}` : null;
 }

@@ -15,5 +15,5 @@ export function removesTasks(event: LedgerEvent): event is EventOf<'tasks.droppe
 }
 
 export function taskRecalledBy(event: LedgerEvent): TaskId | undefined {
-  return event.type === 'archive.recalled' && event.row.kind === 'run' ? event.row.id : undefined;
+  return event.type === 'archive.recalled' && event.row.kind !== 'key' ? event.row.id : undefined;
 }

@@ -28,7 +28,7 @@ export class NameAudit {
   }
 
   #note(state: FleetState, { block, ids }: EventOf<'archive.written'>): void {
-    if (this.#places.size > 2 * state.archivedRuns)
+    if (this.#places.size > 2 * (state.archivedRuns + state.coldTasks))
       for (const [key, place] of this.#places) if (!isLive(state, place)) this.#places.delete(key);
     const indexes = liveRowsOf(block);
     ids.forEach((id, i) => {

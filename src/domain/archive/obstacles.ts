@@ -12,6 +12,7 @@ import { largeValuesOf } from '../values/task-values.ts';
 import { firstIdOf } from '../workflows/chains.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
 import { stopOf } from '../workflows/stops.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** `unfit`: no row can stand for the run. `needed`: other records in memory still depend on it. */
 type Obstacle = 'unfit' | 'needed';
@@ -72,9 +73,11 @@ function hasEarlierTask({ tasks, runs }: FleetState, { spec, durable, submittedA
 }
 
 /** A parent has a copy of its child's result. For any other unread outcome, a retry looks at the child itself. */
-function isNeededByParent({ tasks }: FleetState, { spec: { parent } }: Task): boolean {
-  const { status = 'completed' } = (parent && tasks.head(parent.id)) ?? {};
-  if (parent === undefined || status === 'completed' || status === 'cancelled') return false;
+function isNeededByParent(state: FleetState, { spec: { parent } }: Task): boolean {
+  if (parent === undefined || isCold(state, parent.id)) return false;
+  const { tasks } = state;
+  const { status = 'completed' } = tasks.head(parent.id) ?? {};
+  if (status === 'completed' || status === 'cancelled') return false;
   const listed = tasks.peek(parent.id)?.durable?.children.get(parent.key);
   return listed !== undefined && listed.status !== 'completed';
 }
@@ -89,7 +92,7 @@ function isNeededByCompanion({ tasks }: FleetState, task: Task): boolean {
 }
 
 /** Such a handler has yet to report its output. */
-function hasLingeringHandler({ members }: FleetState, { spec, attempts }: Task): boolean {
+export function hasLingeringHandler({ members }: FleetState, { spec, attempts }: Task): boolean {
   return attempts.some(
     ({ agent, attempt }) => members.get(agent)?.lingering.has(attemptKey(spec.id, attempt)) === true,
   );

@@ -2,11 +2,12 @@
 import type { StoredAnswer } from '../answers/answers-model.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Remembered } from '../base/request-fields.ts';
+import type { NameRecord } from '../workflows/workflows-model.ts';
 
 interface RowFields {
   /** The task type. All rows of a block have the same type and kind. */
   readonly type: string;
-  /** Ledger time at which the run, or the work of the key, ended. */
+  /** Ledger time at which the run, the work of the key, or the latest attempt of the cold task ended. */
   readonly endedAt: number;
   /** Ledger time at which the run's own `keepMs`, or the key's window, has passed. */
   readonly keptUntil?: number;
@@ -28,6 +29,24 @@ export interface RunRow extends RowFields {
   readonly isReduced?: true;
 }
 
+/** A suspended task that refers to nothing in the value stream. `fleet/cold-rows.ts` makes and reads it. */
+export interface ColdRow extends RowFields {
+  readonly kind: 'cold';
+  readonly id: TaskId;
+  /** The snapshot row of the task. */
+  readonly task: readonly unknown[];
+  /** Ledger time of its first timer or reminder. */
+  readonly dueAt?: number;
+  /** Only if it has a name: the rest of the name's record. */
+  readonly named?: { readonly name: string } & Pick<NameRecord, 'burstAt' | 'wasUsed'>;
+  /** Only if it continues a chain: the id of the chain's first task. */
+  readonly first?: TaskId;
+  /** Read them with `remindersOfRow`. */
+  readonly reminders?: readonly object[];
+  /** Only if its messages have keys: the longest of their windows. */
+  readonly keyWindowMs?: number;
+}
+
 /** An idempotency key with its answer. `archived-keys.ts` makes and reads it. */
 export interface KeyRow extends RowFields {
   readonly kind: 'key';
@@ -36,4 +55,5 @@ export interface KeyRow extends RowFields {
   readonly answer?: StoredAnswer;
 }
 
-export type ArchiveRow = RunRow | KeyRow;
+export type TaskRow = RunRow | ColdRow;
+export type ArchiveRow = TaskRow | KeyRow;

@@ -1,11 +1,12 @@
 /** The tasks above a child, which may be waiting for it. */
 import { expiryTimeOf } from './expiry-time.ts';
 import type { FleetState, Task } from './state.ts';
+import { peekInMemory } from './cold-tasks.ts';
 
 /** Nearest first, and for reading only. */
-export function ancestorsOf({ tasks }: FleetState, task: Task): Task[] {
+export function ancestorsOf(state: FleetState, task: Task): Task[] {
   const ancestors: Task[] = [];
-  const parentOf = ({ spec }: Task): Task | undefined => spec.parent && tasks.peek(spec.parent.id);
+  const parentOf = ({ spec }: Task): Task | undefined => spec.parent && peekInMemory(state, spec.parent.id);
   for (let next = parentOf(task); next !== undefined; next = parentOf(next)) ancestors.push(next);
   return ancestors;
 }

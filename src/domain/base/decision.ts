@@ -14,6 +14,7 @@ import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 import type { Lookup } from '../archive/addresses.ts';
 import type { Announcements } from '../placement/eligibility/ability.ts';
 import type { Block } from '../archive/archive-model.ts';
+import { taskWeightOf } from './cold-tasks.ts';
 
 /** A cleanup that has thrown or was cut off, or an actor's call that has ended without reaching its recorded effects. */
 export type UnfinishedKind = 'cleanup' | 'call' | 'hook';
@@ -186,7 +187,7 @@ export function stayingIn({
   archive,
 }: Pick<DecisionContext, 'state' | 'archive'>): ArchiveCapacity['leaving'] {
   const { tasks = 0, bytes = 0 } = archive?.isUsable === true ? archive.leaving : {};
-  return { tasks: state.tasks.size - tasks, bytes: state.bytes.kept - bytes };
+  return { tasks: taskWeightOf(state) - tasks, bytes: state.bytes.kept - bytes };
 }
 
 /** Reason for rejecting new work because `keptBytesMax` is reached, or null. */

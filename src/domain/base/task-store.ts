@@ -11,7 +11,8 @@ type TaskStatus = (typeof taskStatuses)[number];
 
 /**
  * The tasks in the order of their submission. `get` decompresses a task in place, and `compress` undoes that, so nobody may keep the object of a
- * suspended, completed or cancelled task from one entry to the next. Only those are ever compressed.
+ * suspended, completed or cancelled task from one entry to the next. Only those are ever compressed. The table lacks the cold rows of the
+ * archive, and the lookup of one may throw: see `cold-tasks.ts`.
  */
 export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
   readonly size: number;

@@ -6,6 +6,7 @@ import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { withAwaitedTasks } from '../workflows/awaited-tasks.ts';
 import { rootOf, type Reserve } from './reserve.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 export class AwaitedWork {
   readonly #state: FleetState;
@@ -22,7 +23,7 @@ export class AwaitedWork {
   /** The open task that waits, or has waited, for this one, directly or through others. */
   ownerOf({ spec }: Task): Task | undefined {
     const id = this.#owners.size === 0 ? undefined : this.#owners.get(spec.id);
-    const owner = id === undefined ? undefined : this.#state.tasks.peek(id);
+    const owner = id === undefined ? undefined : peekInMemory(this.#state, id);
     return owner === undefined || isEnded(owner) ? undefined : owner;
   }
 
@@ -47,7 +48,7 @@ export class AwaitedWork {
   *follow(): Iterable<Task> {
     for (const id of this.#toFollow) {
       this.#toFollow.delete(id);
-      const task = this.#state.tasks.peek(id);
+      const task = peekInMemory(this.#state, id);
       const owner = task?.status === 'suspended' ? this.#ownerBelow(task)?.spec.id : undefined;
       if (task === undefined || owner === undefined) continue;
       for (const each of withAwaitedTasks(this.#state, task)) {

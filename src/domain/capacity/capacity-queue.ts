@@ -24,6 +24,7 @@ import { AwaitedWork } from './awaited-work.ts';
 import { isDurableType } from './new-runs.ts';
 import { hasChildTasks, isInstance, Reserve, rootOf } from './reserve.ts';
 import { freesStream, isResultHeld, capacityWaitOf, waitsForStream } from './capacity-wait.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** Tasks that have been called and have not used their capacity yet. More would only be refused again. */
 const CALLED_MAX = 16;
@@ -283,7 +284,7 @@ export class CapacityQueue implements CapacityKeeper {
   /** A value that has gone with its agent needs no capacity, and its task must run again. */
   #releaseLostUploads(): void {
     for (const id of this.#uploads.keys()) {
-      const task = this.#fleet.state.tasks.get(id);
+      const task = taskInMemory(this.#fleet.state, id);
       if (task !== undefined && this.#offerRequestOf(task) === null) this.#awaitMemory(task);
     }
   }
@@ -340,7 +341,7 @@ export class CapacityQueue implements CapacityKeeper {
     for (const [id, until] of this.#called) {
       if (until > at) return;
       this.#called.delete(id);
-      const task = this.#fleet.state.tasks.get(id);
+      const task = taskInMemory(this.#fleet.state, id);
       if (task !== undefined) this.#enqueue(task);
     }
   }

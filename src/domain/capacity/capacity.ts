@@ -7,6 +7,7 @@ import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import type { Settings } from '../settings/settings.ts';
 import { lastCapacityWaitOf } from './capacity-wait.ts';
 import { KEPT_BYTES_MAX } from './ledger-size.ts';
+import { taskWeightOf } from '../base/cold-tasks.ts';
 
 /** The size of the reserve, as a share of `keptBytesMax`. */
 const RESERVE_SHARE = 0.75;
@@ -29,13 +30,16 @@ export function usedBytesOf({ bytes }: FleetState): number {
 }
 
 /** The same for tasks. */
-export function usedTasksOf({ tasks, counts, failed, failedRuns }: FleetState): number {
-  return tasks.size - counts.tasks.completed - counts.tasks.cancelled - failed.size - failedRuns.size;
+export function usedTasksOf(state: FleetState): number {
+  const { counts, failed, failedRuns } = state;
+  return (
+    taskWeightOf(state) - counts.tasks.completed - counts.tasks.cancelled - failed.size - failedRuns.size
+  );
 }
 
-export function openTasksOf({ tasks, counts }: FleetState): number {
-  const { completed, failed, cancelled } = counts.tasks;
-  return tasks.size - completed - failed - cancelled;
+export function openTasksOf(state: FleetState): number {
+  const { completed, failed, cancelled } = state.counts.tasks;
+  return taskWeightOf(state) - completed - failed - cancelled;
 }
 
 /** Negative in a full fleet. */

@@ -13,6 +13,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { hasBegun, isReserveLow, reserveUseOf, type LimitedState } from './capacity.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** The patience with an unused reserve. */
 const PATIENCE_MS_MIN = 1_000;
@@ -62,7 +63,7 @@ export class Reserve {
     const { state } = this.#fleet;
     const use = reserveUseOf(this.#fleet);
     if (this.#isUsedUpFor(task)) return Infinity;
-    const holder = this.#latest === null ? undefined : state.tasks.get(this.#latest.id);
+    const holder = this.#latest === null ? undefined : taskInMemory(state, this.#latest.id);
     if (this.#latest === null || holder === undefined) return 0;
     const isParent = hasChildTasks(holder);
     // An actor or machine that waits for its next message may never end.
@@ -151,7 +152,7 @@ export function rootOf(state: FleetState, task: Task): Task {
   return parent === undefined ? task : rootOf(state, parent);
 }
 
-function parentOf({ tasks }: FleetState, { spec }: Task): Task | undefined {
-  const parent = spec.parent === undefined ? undefined : tasks.get(spec.parent.id);
+function parentOf(state: FleetState, { spec }: Task): Task | undefined {
+  const parent = spec.parent === undefined ? undefined : taskInMemory(state, spec.parent.id);
   return parent === undefined || isEnded(parent) ? undefined : parent;
 }

@@ -271,6 +271,8 @@ function checkCounts(state: FleetState, check: InvariantCheck): void {
   const tasks = tallyOf([...state.tasks.values()].map((task) => task.status));
   const proposals = tallyOf([...state.proposals.values()].map((each) => each.status));
   const types = tallyOf([...state.tasks.values()].map((task) => task.spec.type));
+  tasks.set('suspended', (tasks.get('suspended') ?? 0) + state.coldTasks);
+  for (const each of state.coldTypes.values()) types.set(each.type, (types.get(each.type) ?? 0) + each.tasks);
   const compare = (
     what: string,
     recorded: Iterable<[string, number]>,
@@ -296,7 +298,11 @@ function checkTotals(state: FleetState, check: InvariantCheck): void {
   const compare = (what: string, recorded: number, counted: number): void => {
     if (recorded !== counted) check(false, `I5: ${what}: counted ${counted}, counts say ${recorded}`);
   };
-  compare('tasks submitted', state.tasksCreated, state.tasks.size + state.archivedRuns + tasksDropped);
+  compare(
+    'tasks submitted',
+    state.tasksCreated,
+    state.tasks.size + state.coldTasks + state.archivedRuns + tasksDropped,
+  );
   compare(
     'ends of tasks',
     sum(outcomes),

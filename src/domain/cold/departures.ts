@@ -22,6 +22,7 @@ import { newBasesOf, type NewBases } from './bases.ts';
 import { isAt } from './cold-feature.ts';
 import type { Departure, PartMove } from './cold-model.ts';
 import { isMovable, piecesOf, type Piece } from './core.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 export interface Plan {
   readonly id: TaskId;
@@ -65,15 +66,15 @@ const SEGMENT_BYTES = 262_144;
 /** A smaller segment is always merged. Each event to a cold instance rewrites that much of its history, and a further segment takes memory. */
 const SMALL_BYTES = 256;
 
-export function mayGoCold({ tasks, waking }: FleetState, task: Task): boolean {
+export function mayGoCold(state: FleetState, task: Task): boolean {
   const { spec, status, attempt, cold } = task;
   // A retry delivers a refused message in one decision, which cannot read the value stream.
   if (cold !== undefined || (spec.refused !== undefined && status !== 'completed')) return false;
   if (attempt === 0 && (status === 'pending' || status === 'scheduled')) return true;
-  if (status === 'suspended') return attempt > 0 && !waking.has(spec.id);
+  if (status === 'suspended') return attempt > 0 && !state.waking.has(spec.id);
   if (!isEnded(task) || spec.parent === undefined) return isEnded(task);
   // A parent that has not read a failure is told of the child's next end, by `apply`.
-  return tasks.get(spec.parent.id)?.durable?.children.get(spec.parent.key)?.status !== 'failed';
+  return taskInMemory(state, spec.parent.id)?.durable?.children.get(spec.parent.key)?.status !== 'failed';
 }
 
 /** Whether parts of the task should move although it may be active. */

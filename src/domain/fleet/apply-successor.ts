@@ -11,6 +11,7 @@ import { moveRequest, moveOutcomeRequests } from '../answers/answer-tables.ts';
 import { fieldsWith, picked } from '../base/field-tables.ts';
 import { taskFields } from '../tasks/task-fields.ts';
 import { durableFields } from '../workflows/durable-fields.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 const keptOfTask = fieldsWith(taskFields, 'successor', 'keep');
 const keptOfDurable = fieldsWith(durableFields, 'successor', 'keep');
@@ -52,7 +53,7 @@ function takeMailbox(state: FleetState, task: Task, previous: Task): void {
 function takePlaceInParent(state: FleetState, { spec: { id, parent } }: Task, predecessor: TaskId): void {
   if (parent === undefined) return;
   if (state.orphans.delete(predecessor)) state.orphans.add(id);
-  const owner = state.tasks.get(parent.id);
+  const owner = taskInMemory(state, parent.id);
   const child = owner?.durable?.children.get(parent.key);
   if (owner === undefined || child?.id !== predecessor || child.status !== 'open') return;
   changeWorkflow(state, owner, (durable) => setChild(durable, { ...child, id }));

@@ -26,6 +26,7 @@ import { keepIncident } from '../incidents/keep-incident.ts';
 import { applyCallDropped } from '../tasks/drop-call.ts';
 import { applyMoving, applyStabilized } from '../tasks/apply-daemon.ts';
 import { countLingering } from '../base/pool-counts.ts';
+import { guardingColdTasks, isGuarding } from '../base/cold-tasks.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -40,6 +41,10 @@ export function applyEntry(state: FleetState, entry: Entry, sequence: number, ch
 
 /** Advances the state to a new entry, to which the following events belong. */
 export function beginEntry(state: FleetState, context: EntryContext): void {
+  if (state.coldTasks > 0 && !isGuarding(state)) {
+    guardingColdTasks(state, beginEntry.bind(null, state, context));
+    return;
+  }
   if (context.sequence !== state.sequence + 1)
     throw new InvariantBroken(`entry ${context.sequence} after ${state.sequence}`);
   if (!(context.at >= state.at))
@@ -82,6 +87,10 @@ export function leaderOf(entry: Entry): Author {
 
 /** Terms, members and tasks are in the switch, since tasks are the hot path. Other events belong to a feature. */
 export function apply(state: FleetState, event: LedgerEvent, author: Author, charts: Charts): void {
+  if (state.coldTasks > 0 && !isGuarding(state)) {
+    guardingColdTasks(state, apply.bind(null, state, event, author, charts));
+    return;
+  }
   switch (event.type) {
     case 'term.started':
       startTerm(state, event, author);

@@ -8,24 +8,32 @@ import type { Feature } from '../base/feature.ts';
 import { recallRun } from './archived-runs.ts';
 import { removeTask } from './remove-task.ts';
 import { archiveKeys, recallKey } from '../archive/archived-keys.ts';
+import { sumOf } from '../../lib/sum.ts';
+import type { ArchiveEvents } from '../archive/archive-model.ts';
+import type { FleetState } from '../base/state.ts';
+import { mayBeColdRow } from './cold-obstacles.ts';
+import { recallColdTask, removeColdTask } from './cold-rows.ts';
 
 export const archiveFeature: Feature<'archive'> = {
   apply: {
-    'archive.written': (state, { block, ids, keys, moved = 0 }) => {
+    'archive.written': (state, { block, ids, keys, moved = 0, from = [] }) => {
       assert(block.id === state.blocksCreated, 'a new block has the wrong id');
       assert(
         block.liveRows === ids.length + keys.length + moved,
         'the live rows of a block are not those that leave',
       );
       state.blocksCreated += 1;
-      state.counts.tasksDropped -= moved;
+      if (block.kind === 'cold') takeColdRows(state, block.type, moved, from);
+      else state.counts.tasksDropped -= moved;
       setBlock(state, block);
-      for (const id of ids) removeTask(state, id);
+      const remove = block.kind === 'cold' ? removeColdTask : removeTask;
+      for (const id of ids) remove(state, id);
       archiveKeys(state, block, keys);
     },
     'archive.recalled': (state, { block, index, row }) => {
       clearRows(state, blockOf(state, block), [index]);
       if (row.kind === 'run') recallRun(state, row);
+      else if (row.kind === 'cold') recallColdTask(state, row);
       else recallKey(state, row);
     },
     'archive.dropped': (state, { blocks }) => {
@@ -41,6 +49,33 @@ export const archiveFeature: Feature<'archive'> = {
     },
   },
   checkState: checkArchive,
-  checkHistory: { 'archive.written': writingProblem, 'archive.recalled': recallProblem },
+  checkHistory: {
+    'archive.written': (state, event) =>
+      (event.block.kind === 'cold' ? coolingProblem : writingProblem)(state, event),
+    'archive.recalled': recallProblem,
+  },
   checkChanges: checkChangedBlocks,
 };
+
+/** For a block that merges others. */
+function takeColdRows(
+  state: FleetState,
+  type: string,
+  moved: number,
+  from: NonNullable<ArchiveEvents['archive.written']['from']>,
+): void {
+  assert(sumOf(from, ({ rows }) => rows.length) === moved, 'a merged block gains or loses cold tasks');
+  for (const { id, rows } of from) {
+    const block = blockOf(state, id);
+    assert(block.kind === 'cold' && block.type === type, 'a merged block takes rows of another type');
+    clearRows(state, block, rows);
+  }
+}
+
+function coolingProblem(state: FleetState, { ids }: ArchiveEvents['archive.written']): string | null {
+  const wrong = ids.find((id) => {
+    const task = state.tasks.get(id);
+    return task === undefined || !mayBeColdRow(state, task);
+  });
+  return wrong === undefined ? null : `task ${wrong} becomes a cold row, although it must stay in memory`;
+}

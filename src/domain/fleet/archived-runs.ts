@@ -1,6 +1,6 @@
 /** A run as a row of the archive, and its way back into the state. */
 import { assert, present } from '../../lib/assert.ts';
-import type { RunRow } from '../archive/rows.ts';
+import type { RunRow, TaskRow } from '../archive/rows.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { addEnded, markSmallRun } from '../base/ended-tasks.ts';
 import { FORMAT_LATEST } from '../base/format-table.ts';
@@ -31,7 +31,7 @@ export function rowOfRun(state: FleetState, task: Task): RunRow {
 }
 
 /** A new object each time. Its logs are in their tails, so nothing of it needs a read. */
-export function taskOfRow({ task }: RunRow): Task {
+export function taskOfRow({ task }: TaskRow): Task {
   return taskIn(task, FORMAT_LATEST);
 }
 

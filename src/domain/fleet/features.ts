@@ -47,6 +47,7 @@ import { typesFeature } from '../types/types-feature.ts';
 import { bulkSendsFeature } from '../messages/bulk-sends-feature.ts';
 import { hangsFeature } from '../hangs/hangs-feature.ts';
 import { settingsFeature } from '../settings/settings-feature.ts';
+import { coldRowsFeature } from './cold-rows-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -102,6 +103,7 @@ const features = Object.values({
   reach: reachFeature,
   cold: coldFeature,
   archive: archiveFeature,
+  coldRows: coldRowsFeature,
   stops: stopsFeature,
   tags: tagsFeature,
   answers: answersFeature,

@@ -28,6 +28,10 @@ const BYTES_PER_WOKEN = 20_000;
 /** Held tasks that one call of `release` sorts into their lanes. */
 const SORTED_MAX = 200;
 
+export function wokenMaxOf({ settings }: LimitedState): number {
+  return settings.keptBytesMax / BYTES_PER_WOKEN;
+}
+
 /** Tasks that cannot run share one lane for each reason: the pause, the limit that they exceed, or the requirement that no agent meets. */
 interface Lane {
   readonly name: string;
@@ -146,7 +150,7 @@ export class HeldTimers {
   }
 
   get #wokenMax(): number {
-    return this.#fleet.settings.keptBytesMax / BYTES_PER_WOKEN;
+    return wokenMaxOf(this.#fleet);
   }
 
   #hasCapacity({ woken }: TypeTimers): boolean {

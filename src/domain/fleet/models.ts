@@ -37,6 +37,7 @@ import { holdModel } from '../restores/hold-model.ts';
 import { typesModel } from '../types/types-model.ts';
 import { hangsModel } from '../hangs/hangs-model.ts';
 import { settingsModel } from '../settings/settings-model.ts';
+import { coldRowsModel } from '../archive/cold-rows-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -55,6 +56,7 @@ const models = {
   reach: reachModel,
   cold: coldModel,
   archive: archiveModel,
+  coldRows: coldRowsModel,
   stops: stopsModel,
   tags: tagsModel,
   answers: answersModel,

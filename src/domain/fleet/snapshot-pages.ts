@@ -33,7 +33,7 @@ export interface PagedSnapshot {
 
 /** `state` must be between two entries. */
 export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
-  const hasManySuspended = state.counts.tasks.suspended > PAGE_ITEMS;
+  const hasManySuspended = state.counts.tasks.suspended - state.coldTasks > PAGE_ITEMS;
   if (state.tasks.compressedSize === 0 && !hasManySuspended)
     return { main: snapshotOf(state, point), pages: [] };
   // Listing all tasks is faster than choosing among them, which must load each from memory. So the pages choose.
@@ -98,7 +98,7 @@ export function* restorePaged(
     yield;
   }
   addOthers(Infinity);
-  if (count !== sumOf(Object.values(records.counts.tasks), (each) => each))
+  if (count + records.coldTasks !== sumOf(Object.values(records.counts.tasks), (each) => each))
     throw broken('its pages lack tasks');
   const totals = Fields.named(main, 'it')('bytes');
   const bytes = totals.entries((value, name) => Fields.row([value], 1, name).count()) as unknown as KeptBytes;

@@ -5,6 +5,7 @@ import type { Task } from '../base/state.ts';
 import { CompressedTask, type Tasks } from '../base/task-store.ts';
 import { CompanionIndex, mayBeCompanion } from './companion-index.ts';
 import { TaskCompressor, decompressTask } from './compressed-tasks.ts';
+import { noteAbsentTask } from '../base/cold-tasks.ts';
 
 export type StoredTask = Task | CompressedTask;
 
@@ -58,7 +59,9 @@ export class TaskTable implements Tasks<Task> {
   }
 
   has(id: TaskId): boolean {
-    return this.#tasks.has(id);
+    if (this.#tasks.has(id)) return true;
+    noteAbsentTask(id);
+    return false;
   }
 
   isCompressed(id: TaskId): boolean {
@@ -67,6 +70,7 @@ export class TaskTable implements Tasks<Task> {
 
   get(id: TaskId): Task | undefined {
     const stored = this.#tasks.get(id);
+    if (stored === undefined) noteAbsentTask(id);
     if (!(stored instanceof CompressedTask)) return stored;
     const task = decompressTask(stored);
     this.set(id, task);
@@ -75,11 +79,14 @@ export class TaskTable implements Tasks<Task> {
 
   peek(id: TaskId): Task | undefined {
     const stored = this.#tasks.get(id);
+    if (stored === undefined) noteAbsentTask(id);
     return stored && readable(stored);
   }
 
   head(id: TaskId): StoredTask | undefined {
-    return this.#tasks.get(id);
+    const stored = this.#tasks.get(id);
+    if (stored === undefined) noteAbsentTask(id);
+    return stored;
   }
 
   set(id: TaskId, task: StoredTask): void {

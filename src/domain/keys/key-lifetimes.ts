@@ -28,10 +28,11 @@ import { lacksItsName } from '../workflows/names.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { present } from '../../lib/assert.ts';
 import { deleteKey, firstKey } from '../../lib/map-queue.ts';
-import { expireKeyRecipients } from './key-recipients.ts';
+import { expireKeyRecipients, keyRecipientOf, phaseOf } from './key-recipients.ts';
 import { noteMissed } from '../base/missed-lookups.ts';
 import { given } from '../base/fields.ts';
 import { lifeEndOf, OF_SUBMITS, workEndOf } from './lasting-keys.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** The overdue keys that the start of one entry renews or removes. Replay depends on it, so only a new format can change it. */
 export const KEY_VISITS_MAX = 1_000;
@@ -64,7 +65,7 @@ export function restoreKey(state: FleetState, key: string, remembered: Remembere
   link(state, key, remembered);
   listEnded(state, key, remembered);
   const message = remembered.ended && messageOf(remembered);
-  const task = message && peekLatestOf(state, message.id);
+  const task = message && recipientOf(state, message);
   if (task !== undefined) review(state, task, key);
 }
 
@@ -124,7 +125,7 @@ export function removeExpiredKeysOf(state: FleetState, task: Task): void {
 /** A key of an earlier format learns here that its message has ended. The time of that is unknown, so it is taken to be now. */
 function renew(state: FleetState, key: string, remembered: Remembered): void {
   const message = state.format >= introducedIn.callKeys ? messageOf(remembered) : undefined;
-  const task = message && remembered.ended === undefined ? peekLatestOf(state, message.id) : undefined;
+  const task = message && remembered.ended === undefined ? recipientOf(state, message) : undefined;
   if (task !== undefined) review(state, task, key);
   restartWindow(state, key);
 }
@@ -186,6 +187,19 @@ function keysOfMessagesTo(
 /** Sorted, so that a restored state renews them in the same order as a replayed one. */
 function sortedKeysOf(state: FleetState, { spec }: Task): string[] {
   return [...(keysOfMessagesTo(state, spec.id)?.values() ?? [])].sort();
+}
+
+/** For reading only. Undefined also if it is cold: it has then finished with all its messages. */
+export function recipientOf(state: FleetState, { id }: MessagePlace): Task | undefined {
+  return isCold(state, id) ? undefined : peekLatestOf(state, id);
+}
+
+/** The longest window among the keys of the messages to this task, in memory or archived. Undefined if it has none. */
+export function keyWindowOf(state: FleetState, id: TaskId): number | undefined {
+  let windowMs = keyRecipientOf(state, id)?.windowMs;
+  for (const key of keysOfMessagesTo(state, id)?.values() ?? [])
+    windowMs = Math.max(windowMs ?? 0, state.keys.get(key)?.windowMs ?? 0);
+  return windowMs;
 }
 
 /** Whether the task has not finished with its message of this number, or can be retried and then take it again. */
@@ -301,10 +315,7 @@ export function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
   const message = state.format >= introducedIn.messageKeys ? messageOf(remembered) : undefined;
   if (message !== undefined) return isMessageOpen(state, remembered, message);
-  return idsIn(remembered.tasks).some((id) => {
-    const task = peekLatestOf(state, id);
-    return task !== undefined && !isEnded(task);
-  });
+  return idsIn(remembered.tasks).some((id) => phaseOf(state, id) === 'open');
 }
 
 function isMessageOpen(
@@ -313,6 +324,8 @@ function isMessageOpen(
   { id, number }: MessagePlace,
 ): boolean {
   if (ended !== undefined && isGenerated === true) return false;
+  // How many messages a cold task has had is in its row, so all its keys last.
+  if (isCold(state, id)) return true;
   const task = peekLatestOf(state, id);
   if (task === undefined) return false;
   if (state.format >= introducedIn.callKeys && ended === undefined)
@@ -322,7 +335,9 @@ function isMessageOpen(
 }
 
 /** A failed task can be retried, and then ends again. */
-function canEnd({ tasks, proposals }: KeyState, id: WorkId): boolean {
+function canEnd(state: KeyState, id: WorkId): boolean {
+  if (isCold(state, id)) return true;
+  const { tasks, proposals } = state;
   const task = tasks.head(id as TaskId);
   if (task === undefined) return proposals.get(id as ProposalId)?.status === 'open';
   return task.endedAt === null || task.status === 'failed';

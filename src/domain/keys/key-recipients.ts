@@ -11,6 +11,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 import { RECIPIENT_BYTES, recipientKeyOf, type KeyRecipient } from './recipients-model.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 export function keyRecipientOf({ keyRecipients }: FleetState, id: string): KeyRecipient | undefined {
   return keyRecipients.size === 0 ? undefined : keyRecipients.get(recipientKeyOf(id));
@@ -18,16 +19,25 @@ export function keyRecipientOf({ keyRecipients }: FleetState, id: string): KeyRe
 
 /** `ended` is for good, and includes a task that is no longer in the state. It follows a chain, and decompresses nothing. */
 export function phaseOf(state: FleetState, id: TaskId): 'open' | 'failed' | 'ended' {
+  if (isCold(state, id)) return 'open';
   const task = state.tasks.head(keptSuccessorOf(state, id) ?? id);
   if (task?.endedAt === null) return 'open';
   return task?.status === 'failed' ? 'failed' : 'ended';
 }
 
-/** Call when a key that depends on this task is archived. */
+/** Call when a key that depends on this task is archived. A cold task gets its record from its row, when it is recalled. */
 export function addKeyRecipient(state: FleetState, id: TaskId, windowMs: number): void {
+  if (isCold(state, id)) return;
   const known = keyRecipientOf(state, id);
   if (known === undefined) state.bytes.kept += RECIPIENT_BYTES;
   renew(state, { id, ...known, windowMs: Math.max(windowMs, known?.windowMs ?? 0) });
+}
+
+/** Call when the task becomes a cold row. */
+export function removeKeyRecipient(state: FleetState, id: TaskId): void {
+  if (keyRecipientOf(state, id) === undefined) return;
+  deleteKey(state.keyRecipients, recipientKeyOf(id));
+  state.bytes.kept -= RECIPIENT_BYTES;
 }
 
 /** Call when a task has ended without a successor, or was retried. */

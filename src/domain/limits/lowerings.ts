@@ -11,6 +11,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
 import type { FleetLimit, Lowering, Rate } from './limits-model.ts';
 import { costOf } from './scopes.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 /** Beyond this many, the oldest two are merged, which lets more tasks wait and fails none. */
 const LOWERINGS_MAX = 16;
@@ -40,12 +41,12 @@ export function loweringFor(state: FleetState, { lowerings }: FleetLimit, task: 
   return lowering !== undefined && isEarlierWork(state, task, lowering) ? lowering : undefined;
 }
 
-function isEarlierWork({ tasks }: FleetState, task: Task, lowering: Lowering): boolean {
+function isEarlierWork(state: FleetState, task: Task, lowering: Lowering): boolean {
   let current = task;
   while (current.ordinal >= lowering.tasksCreated) {
     const { spec, durable } = current;
     if (spec.parent === undefined || durable?.predecessor !== undefined) return false;
-    const parent = tasks.peek(spec.parent.id);
+    const parent = peekInMemory(state, spec.parent.id);
     // A child that waits must not fail because retention has dropped its parent.
     if (parent === undefined) return chainOf(spec.parent.id) < lowering.tasksCreated;
     if (kindOf(parent) !== 'workflow') return false;

@@ -19,6 +19,7 @@ import { follow, type Chart } from '../base/transitions.ts';
 import { droppedHandlersOf, forgetScopes } from '../limits/lingering.ts';
 import { heldTypesOf, reviewTypes } from '../types/known-types.ts';
 import { recountPools } from '../base/pool-counts.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 export type MemberEvent = EventOf<Extract<EventType, `member.${string}`>>;
 
@@ -93,7 +94,7 @@ function keepUnlisted({ unlisted }: FleetState, member: Member): void {
 /** Excuses an attempt whose agent was wrongly declared dead. An open task gets its retry back, up to `REFUNDS_MAX` times. */
 function excuse(state: FleetState, key: string): void {
   const { id, attempt: number } = partsOfKey(key);
-  const task = state.tasks.get(id);
+  const task = taskInMemory(state, id);
   const attempt = task?.attempts.find((each) => each.attempt === number);
   if (task === undefined || attempt === undefined) return;
   if (state.format >= introducedIn.interruptions && attempt.loss !== null && attempt.loss !== 'excused')

@@ -44,7 +44,7 @@ const release: TimerSource = {
 };
 
 /** A due reminder that finds the mailbox full, or its own last message unread, has no timer until an event of its task changes that. */
-const remind: TimerSource = {
+export const reminderTimers: TimerSource = {
   name: 'reminder',
   ids: ({ backlogs }) => backlogs.keys(),
   changedBy: {
@@ -85,7 +85,7 @@ export const messagesFeature: Feature<'messages'> = {
     },
     'task.messageDropped': () => undefined,
   },
-  timers: [release, remind],
+  timers: [release, reminderTimers],
   checkState: (state, check) => {
     for (const backlog of state.backlogs.values()) checkBacklog(state, backlog, check);
   },

@@ -8,6 +8,7 @@ import type { TaskRequest } from '../tasks/task-spec.ts';
 import { namesakeOf, refusalOfName } from '../tasks/decide-names.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import type { Child } from '../workflows/workflow-state.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 interface NewChild {
   readonly key: string;
@@ -88,7 +89,7 @@ function conflictOf(
   if (idempotencyKey !== null) {
     const known = liveKey(state, idempotencyKey, at);
     const isUsed =
-      known !== undefined && !isEarlierRun(state.tasks.get(known.tasks[0] as TaskId), parent, key);
+      known !== undefined && !isEarlierRun(taskInMemory(state, known.tasks[0] as TaskId), parent, key);
     if (keys.has(idempotencyKey) || isUsed)
       return `${who} must be a new task, but its idempotency key ${idempotencyKey} is in use`;
   }
@@ -117,5 +118,5 @@ function isNamedAbove(state: FleetState, task: Task | undefined, request: TaskRe
   if (task === undefined || isEnded(task)) return false;
   const { parent } = task.spec;
   if (holderOf(state, request) === task) return true;
-  return parent !== undefined && isNamedAbove(state, state.tasks.get(parent.id), request);
+  return parent !== undefined && isNamedAbove(state, taskInMemory(state, parent.id), request);
 }

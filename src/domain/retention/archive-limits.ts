@@ -11,6 +11,7 @@ import type { Settings } from '../settings/settings.ts';
 import { noteEviction } from './reach.ts';
 import { keptIn, keptRunsMaxOf } from './task-retention.ts';
 import { leavesToReduce } from './kept-names.ts';
+import { taskWeightOf } from '../base/cold-tasks.ts';
 
 /** By how much memory exceeds a limit. A number is negative while there is space. */
 export interface Excess {
@@ -39,8 +40,8 @@ export function excessOfRuns(state: FleetState, settings: Settings): RunExcess {
 }
 
 /** Beyond the limits of the whole fleet. One that has reached `keptBytesMax` is full. */
-export function excessOfFleet({ tasks, bytes }: FleetState, { tasksMax, keptBytesMax }: Settings): Excess {
-  return { tasks: tasks.size - tasksMax, bytes: bytes.kept + 1 - keptBytesMax };
+export function excessOfFleet(state: FleetState, { tasksMax, keptBytesMax }: Settings): Excess {
+  return { tasks: taskWeightOf(state) - tasksMax, bytes: state.bytes.kept + 1 - keptBytesMax };
 }
 
 /** Whether memory and archive together exceed `endedRunsMax` by more than its slack. Nothing is dropped during a restore's hold. */

@@ -6,11 +6,10 @@ import type { ArchiveRow, KeyRow } from '../archive/rows.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { areKeysUrgent, bytesOfBlocks } from '../capacity/key-archiving.ts';
-import { isStillNeeded, messageOf } from '../keys/key-lifetimes.ts';
+import { isStillNeeded, messageOf, recipientOf } from '../keys/key-lifetimes.ts';
 import { keyRecipientOf } from '../keys/key-recipients.ts';
 import type { Settings } from '../settings/settings.ts';
 import { streamShares } from '../values/stream-capacity.ts';
-import { peekLatestOf } from '../workflows/chains.ts';
 import { archiveCapacity } from './archive-capacity.ts';
 
 /** Shares of the archive: what lasting keys may take, and what they leave free while memory has keys that must move. */
@@ -98,7 +97,7 @@ function hasNewWindow(state: FleetState, { remembered }: KeyRow, at: number): bo
   const message = messageOf(remembered);
   const restart = message && keyRecipientOf(state, message.id)?.restart;
   if (message === undefined || restart === undefined) return false;
-  const task = peekLatestOf(state, message.id);
+  const task = recipientOf(state, message);
   if (task !== undefined && isStillNeeded(state, task, message.number)) return true;
   return restart.at + (remembered.windowMs ?? 0) > at;
 }

@@ -5,6 +5,7 @@ import { chainOf, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /**
  * The ended tasks that hold copies of this one's data: its failure hooks, its refused messages, and the tasks of type `TYPE:actor` that ran the promises and
@@ -25,9 +26,11 @@ export function endedCompanionsOf({ tasks }: FleetState, task: Task): TaskId[] {
 }
 
 /** Whether this is an actor that was stopped by its instance, and the instance is gone. It may have been running at the removal. */
-export function isLeftBehind({ tasks }: FleetState, { spec, durable }: Task): boolean {
+export function isLeftBehind(state: FleetState, { spec, durable }: Task): boolean {
   if (spec.parent === undefined || durable?.cleanup === undefined) return false;
-  return runningRoleOf(spec) !== undefined && !tasks.has(spec.parent.id);
+  return (
+    runningRoleOf(spec) !== undefined && !isCold(state, spec.parent.id) && !state.tasks.has(spec.parent.id)
+  );
 }
 
 /** For each of these tasks, the kept tasks of its chain, oldest first. The latest task of each chain must have ended, or be gone. */

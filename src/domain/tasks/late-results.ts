@@ -12,6 +12,7 @@ import {
   type Attempt,
   type FleetState,
 } from '../base/state.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 interface AttemptId {
   readonly id: TaskId;
@@ -23,7 +24,7 @@ export type Reporter = Pick<Attempt, 'agent' | 'incarnation'>;
 
 /** Whether this process's attempt was interrupted, has not been aborted, and is still the latest of a task that waits. */
 export function isResumable(state: FleetState, from: Reporter, { id, attempt }: AttemptId): boolean {
-  const task = state.tasks.get(id);
+  const task = taskInMemory(state, id);
   // No interruptions: it was interrupted in format 2, or the task failed and was retried by hand.
   if (task?.status !== 'pending' || task.attempt !== attempt || task.interruptions === 0) return false;
   // The task has not kept the version of an interrupted offer, so that must not go on to run it.
@@ -44,7 +45,7 @@ export function isResumable(state: FleetState, from: Reporter, { id, attempt }: 
  */
 export function resumableOf(state: FleetState, from: Reporter, keys: readonly string[]): AttemptId[] {
   return keys.map(partsOfKey).filter((each) => {
-    const task = state.tasks.get(each.id);
+    const task = taskInMemory(state, each.id);
     if (task?.daemon !== undefined && !state.members.has(from.agent)) return false;
     const startedAt = task?.attempts.at(-1)?.startedAt ?? null;
     return startedAt !== null && isResumable(state, from, each);

@@ -1,9 +1,10 @@
 /** Why an id names no task. An id holds its fleet and its ordinal, so a dropped task can be recognised without keeping anything. */
 import { parseTaskId, type TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 export function wasDropped(state: FleetState, id: string): boolean {
-  if (state.counts.tasksDropped === 0 || state.tasks.has(id as TaskId)) return false;
+  if (state.counts.tasksDropped === 0 || isCold(state, id) || state.tasks.has(id as TaskId)) return false;
   const parts = parseTaskId(id, state.genesis);
   return parts !== null && parts.ordinal < state.tasksCreated && parts.at <= state.at;
 }

@@ -14,6 +14,7 @@ import {
   type Task,
 } from '../base/state.ts';
 import { isListening } from '../base/source.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 /** Losses beside others after which a task runs alone. */
 export const LOST_BESIDE_MAX = 2;
@@ -61,13 +62,13 @@ export function countsAsFailure({ loss, startedAt }: Lost): boolean {
  * with others is not `alone` even if they have finished, since their effects (such as a signal that a handler sent to the process)
  * may have caused the death.
  */
-export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Loss {
+export function lossAtDeathOf(state: FleetState, member: Member): Loss {
   // Listeners and daemons do not count: they are always there, so no task could ever be found to be the cause.
   const others = [...member.held]
-    .map((id) => tasks.get(id))
+    .map((id) => state.tasks.get(id))
     .filter((each) => !isListening(each?.spec) && each?.daemon === undefined);
   const ended = [...member.lingering, ...member.lost].filter(
-    (key) => tasks.peek(partsOfKey(key).id)?.daemon === undefined,
+    (key) => peekInMemory(state, partsOfKey(key).id)?.daemon === undefined,
   );
   if (others.length + ended.length > 1) return 'beside';
   const [task] = others;

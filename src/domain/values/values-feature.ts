@@ -66,7 +66,7 @@ function checkTable(state: FleetState, check: InvariantCheck): void {
       check(values.get(hash)?.holders.has(holder) === true, `${holder} is no holder of its value ${hash}`);
   const { released = 0, sealed = 0, last = 0 } = valueStream ?? {};
   check(released <= sealed && sealed <= last, 'the value stream is released or sealed too far');
-  let live = state.archiveBytes;
+  let live = state.archiveBytes + state.coldBytes;
   for (const { liveBytes } of packs.values()) live += liveBytes;
   for (const { hash, bytes, records, holders } of values.values()) {
     live += lengthOf(records);

@@ -5,6 +5,7 @@ import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
 import { isOfTask } from './electorate.ts';
 import { outcomeOf, tally } from './quorum.ts';
 import { PLACE_KEPT_MS } from './voters-model.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 const RESTART_WAIT_MS = 30_000;
 
@@ -48,7 +49,7 @@ function endOfWaitFor(
   const goneAt = place?.since ?? Math.max(state.members.get(voter)?.since ?? -Infinity, resumedAt);
   const since = Math.max(goneAt, openedAt);
   const id = waitingTaskOf(state, spec);
-  const task = id === undefined ? undefined : state.tasks.peek(id);
+  const task = id === undefined ? undefined : peekInMemory(state, id);
   const expiry = task === undefined ? Infinity : nextExpiryInLineage(state, task, since);
   const waitMs = place === undefined ? RESTART_WAIT_MS : PLACE_KEPT_MS;
   return Math.min(goneAt + waitMs, since + Math.floor((expiry - since) / 2));

@@ -4,13 +4,14 @@ import type { TaskId } from '../base/ids.ts';
 import { proposingTask, type ProposalSpec } from '../base/proposal.ts';
 import type { FleetState } from '../base/state.ts';
 import { firstIdOf } from '../workflows/chains.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 /** Returns a test for the approvals and `ask`s of this task, of its successors, and of their descendants. */
 export function isVoteOf(state: FleetState, id: TaskId): (spec: ProposalSpec) => boolean {
   const first = firstIdOf(state, id);
   return ({ task, asker, proposer }) => {
     let at = task ?? asker?.id ?? proposingTask(proposer) ?? undefined;
-    while (at !== undefined && firstIdOf(state, at) !== first) at = state.tasks.peek(at)?.spec.parent?.id;
+    while (at !== undefined && firstIdOf(state, at) !== first) at = peekInMemory(state, at)?.spec.parent?.id;
     return at !== undefined;
   };
 }

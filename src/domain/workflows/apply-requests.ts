@@ -23,6 +23,7 @@ import { mayBeRunning } from './failed-children.ts';
 import { reopenChild, type Child } from './workflow-state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { IN_MEMORY_BYTES_MAX, OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /**
  * A request that is read, and neither answered nor accepted, is answered with null. Call it before the messages are removed, since an
@@ -153,7 +154,7 @@ function settle(
   if (caller === undefined) addAnswer(state, request, status, value);
   else if (caller.isTold !== true) tellCaller(state, caller, { id, status, value });
   else {
-    const task = state.tasks.get(caller.id);
+    const task = taskInMemory(state, caller.id);
     const listed = task?.durable?.children.get(caller.key);
     if (task === undefined || listed === undefined) return;
     if (toldTicketOf(caller.id, listed.message ?? 0) !== request.ticket) return;
@@ -174,7 +175,7 @@ function tellCaller(
     'request ',
     caller.key,
   );
-  const isExhausted = status === 'failed' && state.tasks.get(id)?.attempts.at(-1)?.blame?.isExhausted;
+  const isExhausted = status === 'failed' && taskInMemory(state, id)?.attempts.at(-1)?.blame?.isExhausted;
   tellOwner(state, caller.id, caller.key, listed.id, ({ endBytes }) => {
     const end = {
       kind: 'child',

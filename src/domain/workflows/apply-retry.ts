@@ -28,6 +28,7 @@ import { durableFields } from './durable-fields.ts';
 import { fieldsWith } from '../base/field-tables.ts';
 import { pendingUndosIn } from './undos.ts';
 import { copiedFields } from '../base/message-fields.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
 export function prepareRetry(
@@ -107,7 +108,7 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
 export function followRetries(state: FleetState, task: Task): void {
   if (!mayBeRunning(task)) renewEnds(state, task);
   const { id, parent } = task.spec;
-  const owner = parent === undefined ? undefined : state.tasks.get(parent.id);
+  const owner = parent === undefined ? undefined : taskInMemory(state, parent.id);
   const child = owner?.durable?.children.get(parent?.key ?? '');
   if (owner !== undefined && child?.id === id && !mayBeRunning(owner)) renewEnd(state, owner, child);
 }

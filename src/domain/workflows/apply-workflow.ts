@@ -64,6 +64,7 @@ import { copiedFields } from '../base/message-fields.ts';
 import { countUndos } from './undos.ts';
 import { senderAfter } from './last-sender.ts';
 import { forgetUsedTries } from './used-tries.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** A run whose step keeps failing keeps less of its history, so that 100,000 such runs fit into the default memory. */
 const IN_OUTAGE = { fromAttempt: 4, attemptsKept: 2, errorsKept: 3 };
@@ -385,7 +386,7 @@ export function tellOwner(
   id: string,
   endOf: (durable: WorkflowState) => ToldEnd<ChildMessage> | ToldEnd<VoteMessage>,
 ): void {
-  const owner = state.tasks.get(ownerId);
+  const owner = taskInMemory(state, ownerId);
   const child = owner?.durable?.children.get(key);
   if (owner === undefined || child?.id !== id || child.status !== 'open') return;
   changeWorkflow(state, owner, (durable) => {

@@ -9,6 +9,7 @@ import { currentAttempt, isEnded, type FleetState, type Task } from '../base/sta
 import type { ChildMessage } from './workflow-state.ts';
 import { lacksItsName } from './names.ts';
 import { hasPendingUndos } from './undos.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** The unread ends of the task's children that failed or were cancelled, and have not been retried since. */
 export function unreadFailuresOf(state: FleetState, { durable }: Task): ChildMessage[] {
@@ -43,8 +44,9 @@ export function mayBeRunning(task: Task): boolean {
 /** Why the result of this failed task might not reach its parent after a retry. Null if it would, or if there is no parent. */
 export function whyUnwanted(state: FleetState, { spec }: Task): string | null {
   if (spec.parent === undefined) return null;
-  const parent = state.tasks.get(spec.parent.id);
   const who = `its parent ${spec.parent.id}`;
+  if (isCold(state, spec.parent.id)) return `${who} has gone on without it`;
+  const parent = state.tasks.get(spec.parent.id);
   if (parent === undefined) return `${who} has ended`;
   const { status, durable } = parent;
   if (status === 'cancelling') return `${who} is being cancelled`;

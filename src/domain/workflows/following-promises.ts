@@ -3,14 +3,15 @@ import { ACTOR_WAIT_MS } from '../base/actor-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { childrenOf } from './descendants.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 /** Whether the task is such a promise, and one of those has yet to settle. */
-export function followsOpenPromise({ tasks }: FleetState, task: Task): boolean {
+export function followsOpenPromise(state: FleetState, task: Task): boolean {
   const { id: parent, follows: keys } = task.spec.parent ?? {};
-  const instance = keys && parent && tasks.peek(parent);
+  const instance = keys && parent && peekInMemory(state, parent);
   if (keys === undefined || instance === undefined) return false;
   return childrenOf(instance).some(({ key, id }) => {
-    const stopped = keys.includes(key) ? tasks.peek(id as TaskId) : undefined;
+    const stopped = keys.includes(key) ? peekInMemory(state, id as TaskId) : undefined;
     return stopped !== undefined && !isEnded(stopped);
   });
 }

@@ -3,7 +3,7 @@
  * again once the row has been read. So a query may have effects, such as opening a wait, provided that they follow its lookups.
  */
 import { answersToId, isInMemory, type Lookup } from '../../domain/archive/addresses.ts';
-import type { RunRow } from '../../domain/archive/rows.ts';
+import type { TaskRow } from '../../domain/archive/rows.ts';
 import { errorOf, problem, type Problem } from '../../domain/base/errors.ts';
 import { parseTaskId, type TaskId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
@@ -11,6 +11,10 @@ import { taskOfRow } from '../../domain/fleet/archived-runs.ts';
 import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
 import { addressedByName, nameKeyOf } from '../../domain/workflows/names.ts';
 import type { Coroutine } from '../../coroutine.ts';
+import { isCold } from '../../domain/base/cold-tasks.ts';
+import { remindersKeyOf } from '../../domain/tasks/reminders.ts';
+import type { DelayedMessage } from '../../domain/messages/messages-model.ts';
+import { remindersOfRow } from '../../domain/fleet/cold-rows.ts';
 
 export type RunLookup = Extract<Lookup, { readonly id: string } | { readonly name: string }>;
 
@@ -18,12 +22,12 @@ export type RunLookup = Extract<Lookup, { readonly id: string } | { readonly nam
  * `absent` means that at one moment, the run was neither in the archive nor in memory. That it was not in the archive would prove nothing,
  * because a run can be recalled and archived again while a query waits. A problem is always retryable.
  */
-export type RunFinding = RunRow | 'absent' | 'inMemory' | Problem;
+export type RunFinding = TaskRow | 'absent' | 'inMemory' | Problem;
 
 /** How a process reaches the archived runs. */
 export interface RunArchive {
   /** What is known without a read, of a run that is not in memory. */
-  peek(lookup: RunLookup): RunRow | 'absent' | 'unread';
+  peek(lookup: RunLookup): TaskRow | 'absent' | 'unread';
   /** The findings of the leading lookups, at least one. */
   find(lookups: readonly RunLookup[]): Coroutine<readonly RunFinding[]>;
 }
@@ -54,7 +58,7 @@ export class KeptTasks {
 
   /** If false, no lookup needs a read. */
   get hasArchive(): boolean {
-    return this.#archive !== undefined && this.#state().archivedRuns > 0;
+    return this.#archive !== undefined && hasTaskRows(this.#state());
   }
 
   get archivedTypes(): ReadonlySet<string> {
@@ -89,7 +93,16 @@ export class KeptTasks {
     return row && taskOfRow(row);
   }
 
-  row(lookup: RunLookup): RunRow | undefined {
+  /** The reminders of a task that one of the lookups has found. */
+  remindersOf(id: TaskId): readonly DelayedMessage[] | undefined {
+    const state = this.#state();
+    const row = isCold(state, id) ? this.row({ id }) : undefined;
+    return row?.kind === 'cold'
+      ? remindersOfRow(row)
+      : state.backlogs.get(remindersKeyOf(state, id))?.messages;
+  }
+
+  row(lookup: RunLookup): TaskRow | undefined {
     const found = this.#look(lookup);
     if (found === 'absent') return undefined;
     if (found === 'unread') throw this.#reads() === null ? errorOf(unread) : new UnreadRow();
@@ -124,7 +137,7 @@ export class KeptTasks {
     }
   }
 
-  #look(lookup: RunLookup): RunRow | Problem | 'absent' | 'unread' {
+  #look(lookup: RunLookup): TaskRow | Problem | 'absent' | 'unread' {
     if (this.#archive === undefined || !mayBeArchived(this.#state(), lookup)) return 'absent';
     const reads = this.#reads();
     const found = reads?.found.get(keyOf(lookup)) ?? this.#archive.peek(lookup);
@@ -140,10 +153,14 @@ function keyOf(lookup: RunLookup): string {
   return 'id' in lookup ? lookup.id : nameKeyOf(lookup.type, lookup.name);
 }
 
+function hasTaskRows({ archivedRuns, coldTasks }: FleetState): boolean {
+  return archivedRuns + coldTasks > 0;
+}
+
 /** What the state alone rules out needs neither the directory nor a leader. */
 function mayBeArchived(state: FleetState, lookup: RunLookup): boolean {
-  if (state.archivedRuns === 0 || isInMemory(state, lookup)) return false;
-  if (!('id' in lookup)) return archivedTypesOf(state).has(lookup.type);
+  if (!hasTaskRows(state) || isInMemory(state, lookup)) return false;
+  if (!('id' in lookup)) return state.coldTypes.has(lookup.type) || archivedTypesOf(state).has(lookup.type);
   return (parseTaskId(lookup.id, state.genesis)?.ordinal ?? Infinity) < state.tasksCreated;
 }
 

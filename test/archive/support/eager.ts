@@ -1,6 +1,9 @@
 /** Settings for simulated or real agents: every record is archived as soon as it may be. */
 export const eager = { archivesEagerly: 1 };
 
+/** Every idle task becomes a cold row as soon as it may. */
+export const eagerlyCold = { coolsEagerly: 1 };
+
 /** Which runs of the long checks archive everything at once. `ARCHIVE=eager` chooses all, and `ARCHIVE=default` none. */
 export function isEagerRun(byDefault: boolean): boolean {
   const wanted = process.env['ARCHIVE'] ?? '';

@@ -4,14 +4,11 @@
  * them as a fleet without an archive does.
  */
 import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
-import { describeBlock } from '../../../domain/archive/blocks.ts';
 import { isEager, mayArchive } from '../../../domain/archive/mode.ts';
-import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import type { ArchiveCapacity } from '../../../domain/base/decision.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import {
   decideArchivedDrop,
   hasTooManyArchived,
@@ -19,8 +16,8 @@ import {
 } from '../../../domain/retention/archive-limits.ts';
 import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
 import type { BackgroundLoop } from '../values/background-loop.ts';
-import { bytesOfWriting, type WrittenBlock } from '../values/archive-store.ts';
-import type { Leaving, RowSource } from './row-source.ts';
+import { groupsOf, recordBlock } from './block-events.ts';
+import type { RowSource } from './row-source.ts';
 import { RunSource, type ArchivingLeader } from './run-source.ts';
 import { KeyAgeing } from './key-ageing.ts';
 import { KeySource } from './key-source.ts';
@@ -144,55 +141,9 @@ export class Archiver implements ArchiveCapacity {
       this.#isRefused = refusal?.code === 'TOO_LARGE';
       if (refusal !== null) throw new Abandoned(refusal.message);
       yield* archive.write(groupsOf(leaving, keeper.eventBytes), (_, blocks) => {
-        for (const block of blocks) hasFreed = this.#record(block) || hasFreed;
+        for (const block of blocks) hasFreed = recordBlock(this.#leader, block) || hasFreed;
       });
     }
     return (yield* this.#runs.dropUnfit()) || hasFreed;
   }
-
-  /** Returns false if no row is current, which leaves the block as garbage. */
-  #record({ items, record, summary }: WrittenBlock<Leaving>): boolean {
-    const { committer, state } = this.#leader;
-    committer.admit(
-      bytesOfWriting(
-        items[0]?.row.type,
-        summary,
-        items.map(({ row }) => nameOf(row)),
-      ),
-    );
-    // The start of an entry expires keys, so the entry must be open before the rows are judged.
-    committer.afterFreshCommit(() => undefined);
-    const context = this.#leader.context();
-    const rows = items.map((each) => (each.isCurrent(context) ? each.row : null));
-    if (rows.every((row) => row === null)) return false;
-    context.emit({
-      type: 'archive.written',
-      block: describeBlock(state.blocksCreated, record, rows),
-      summary,
-      ids: rows.flatMap((row) => (row?.kind === 'run' ? row.id : [])),
-      keys: rows.flatMap((row) => (row?.kind === 'key' ? row.key : [])),
-    });
-    return true;
-  }
-}
-
-function nameOf(row: ArchiveRow): string {
-  return row.kind === 'run' ? row.id : row.key;
-}
-
-/** Groups the rows by their type, so that the ids or keys of one group fit into an event. */
-function groupsOf(leaving: readonly Leaving[], eventBytes: number): Leaving[][] {
-  const groups: Leaving[][] = [];
-  const open = new Map<string, { readonly items: Leaving[]; bytes: number }>();
-  for (const each of leaving) {
-    let group = open.get(each.row.type);
-    if (group === undefined || group.bytes >= eventBytes) {
-      group = { items: [], bytes: 0 };
-      open.set(each.row.type, group);
-      groups.push(group.items);
-    }
-    group.items.push(each);
-    group.bytes += valueBytes(nameOf(each.row));
-  }
-  return groups;
 }

@@ -7,6 +7,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { Clock, Incoming } from '../../../ports.ts';
 import { latestIdOf } from '../../../domain/workflows/chains.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 /** How long after the end of its request a client still counts as waiting. It covers a lost request and a reconnect. */
 export const WAITER_GRACE_MS = 15_000;
@@ -41,7 +42,7 @@ export class AwaitedResults {
     const own = [{ client, until: this.#clock.now() + waitMs + WAITER_GRACE_MS }];
     for (const asked of ids) {
       const id = latestIdOf(this.#state, asked);
-      if (!this.#state.tasks.has(id)) continue;
+      if (!isCold(this.#state, id) && !this.#state.tasks.has(id)) continue;
       const others = this.#othersOf(id, client);
       this.#waiters.set(id, others === null ? own : [...others, ...own]);
     }

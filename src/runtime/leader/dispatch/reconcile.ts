@@ -23,6 +23,7 @@ import type { Committer } from '../committer.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import { DROPPED } from './aborts.ts';
+import { taskInMemory } from '../../../domain/base/cold-tasks.ts';
 
 /** What these functions need of the leader. */
 export interface Reconciler {
@@ -123,7 +124,7 @@ function checkProgress(leader: Reconciler, member: Member, heartbeat: ReceivedHe
 
 function isHolder(state: FleetState, member: Member, id: TaskId, attempt: number): boolean {
   if (member.lingering.has(attemptKey(id, attempt))) return true;
-  const task = state.tasks.get(id);
+  const task = taskInMemory(state, id);
   // A heartbeat may cross the deferral, and an abort would make the agent forget the results that it holds.
   if (task !== undefined && holdsResults(task, { attempt })) return true;
   if (!member.held.has(id))

@@ -9,6 +9,7 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { watchingMisses } from '../../../domain/base/missed-lookups.ts';
 import { nameKeyOf } from '../../../domain/workflows/names.ts';
 import type { RecallingLeader, Recalls } from './recalls.ts';
+import { ColdLookup, guardingColdTasks } from '../../../domain/base/cold-tasks.ts';
 
 class UndeclaredLookup extends Error {
   /** Private, so that the log does not show a caller's key. */
@@ -22,6 +23,11 @@ class UndeclaredLookup extends Error {
   get lookup(): Lookup {
     return this.#lookup;
   }
+}
+
+function lookupIn(error: unknown): Lookup | null {
+  if (error instanceof ColdLookup) return { id: error.id };
+  return error instanceof UndeclaredLookup ? error.lookup : null;
 }
 
 interface Decision {
@@ -48,9 +54,10 @@ export class LookupCheck {
     try {
       return this.#watch(decision, decide);
     } catch (error) {
-      if (!(error instanceof UndeclaredLookup) || decision.hasEmitted) throw error;
+      const lookup = lookupIn(error);
+      if (lookup === null || decision.hasEmitted) throw error;
       this.#leader.options.log.error({ err: error }, 'a request broke an invariant, and was refused');
-      return this.#refuse([error.lookup]);
+      return this.#refuse([lookup]);
     }
   }
 
@@ -71,7 +78,7 @@ export class LookupCheck {
     if (this.#current === null) committer.emit(event);
     else {
       this.#current.hasEmitted = true;
-      watchingMisses(null, () => committer.emit(event));
+      watchingMisses(null, () => guardingColdTasks(null, () => committer.emit(event)));
     }
   };
 
@@ -80,7 +87,10 @@ export class LookupCheck {
     const outer = this.#current;
     this.#current = decision;
     try {
-      return watchingMisses((missed) => this.#check(decision, missed), decide);
+      return watchingMisses(
+        (missed) => this.#check(decision, missed),
+        () => guardingColdTasks(this.#leader.state, decide),
+      );
     } finally {
       if (outer !== null) outer.hasEmitted ||= decision.hasEmitted;
       this.#current = outer;
@@ -91,10 +101,13 @@ export class LookupCheck {
     const { state, values } = this.#leader;
     const address = addressOf(missed);
     if (declared.has(address)) return;
-    // The report that sent a delayed message has declared its address, and a name with a backlog is not archived.
+    // The report that sent a delayed message has declared its address, and a name with a backlog is neither archived nor cold.
     if ('name' in missed && state.backlogs.has(nameKeyOf(missed.type, missed.name))) return;
-    // An incomplete directory is no evidence of a bug, and ending the term for it would stop every new leader.
-    if (values.archive.reader.lookup(address).kind === 'maybe' && this.#recalls.mayBeArchived(missed))
+    const { kind } = values.archive.reader.lookup(address);
+    // An incomplete directory is no evidence of a bug, and ending the term for it would stop every new leader. But it must never
+    // give the name of a cold task to another.
+    const mayBeCold = kind === 'unknown' && 'name' in missed && state.coldTypes.has(missed.type);
+    if (mayBeCold || (kind === 'maybe' && this.#recalls.mayBeArchived(missed)))
       throw new UndeclaredLookup(missed);
   }
 }

@@ -1,5 +1,5 @@
 /** Brings archived records back into the state, through the ledger and no faster than it commits them. */
-import { answerTo, attempt, available, inLanes, run, type Coroutine } from '../../../coroutine.ts';
+import { answerTo, attempt, available, inLanes, run, Abandoned, type Coroutine } from '../../../coroutine.ts';
 import { rowToRecall } from '../../../domain/archive/archived-keys.ts';
 import {
   addressOf,
@@ -11,17 +11,22 @@ import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { parseTaskId } from '../../../domain/base/ids.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { encode } from '../../../wire/encoding/codec.ts';
+import { encodeRow } from '../../../wire/encoding/block.ts';
 import { archiveUnavailable, type ArchiveReader, type LiveRow } from '../../archive/reader.ts';
 import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
+import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 
 export interface RecallingLeader {
   readonly options: Pick<LeaderOptions, 'clock' | 'log' | 'settings'>;
   readonly state: FleetState;
   readonly committer: Committer;
   readonly requestQueue: { readonly isSettling: boolean };
-  readonly values: { readonly archive: { readonly reader: ArchiveReader } };
+  readonly values: {
+    readonly archive: { readonly reader: ArchiveReader };
+    readonly hasCapacityToRecall: boolean;
+  };
   whileLeading(what: string, run: () => void): void;
 }
 
@@ -38,6 +43,11 @@ export const tooManyRecalls = problem(
   'LIMIT_REACHED',
   'too many requests are waiting for the archive; retry later',
 );
+
+/** What the event of this row's recall takes in an entry. */
+export function bytesOfRecall(row: ArchiveRow): number {
+  return bytesInEntry.event + encodeRow(row).length;
+}
 
 export class Recalls {
   readonly #leader: RecallingLeader;
@@ -57,6 +67,7 @@ export class Recalls {
   mayBeArchived(lookup: Lookup): boolean {
     const { state, values } = this.#leader;
     if (isInMemory(state, lookup)) return false;
+    if ('id' in lookup && isCold(state, lookup.id)) return true;
     if ('id' in lookup && parseTaskId(lookup.id, state.genesis) === null) return false;
     return values.archive.reader.peek(addressOf(lookup)) !== 'absent';
   }
@@ -100,6 +111,8 @@ export class Recalls {
     while (!this.#leader.committer.isStopped && this.mayBeArchived(lookup)) {
       const found = available(yield* this.#leader.values.archive.reader.find([address])).rows.get(address);
       if (found === undefined) return;
+      if (found.row.kind === 'cold' && !this.#leader.values.hasCapacityToRecall)
+        throw new Abandoned('memory has no room until idle tasks have moved to the value stream');
       if (!this.#mustPause) {
         this.#leader.whileLeading('a recall', () => this.#emit(found));
         return;
@@ -112,7 +125,7 @@ export class Recalls {
   #emit({ block, index, row: stored }: LiveRow): void {
     const { committer, state } = this.#leader;
     const row = stored.kind === 'key' ? rowToRecall(state, stored) : stored;
-    const bytes = bytesInEntry.event + encode(row, 'msgpack').length;
+    const bytes = bytesOfRecall(row);
     committer.admit(bytes);
     committer.emit({ type: 'archive.recalled', block, index, row });
     this.#uncommittedBytes += bytes;

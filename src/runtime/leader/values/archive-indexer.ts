@@ -50,8 +50,8 @@ export class ArchiveIndexer {
     }
     const indexed = sumOf(state.indexRecords.values(), ({ liveBlocks }) => liveBlocks);
     if (state.blocks.size - indexed < INDEX_BLOCKS) return;
-    // Keys go much sooner than runs, so they have index records of their own.
-    const unindexed: Record<Block['kind'], Block[]> = { run: [], key: [] };
+    // Each kind of row lasts for another time, so each has index records of its own.
+    const unindexed: Record<Block['kind'], Block[]> = { run: [], key: [], cold: [] };
     for (const block of state.blocks.values())
       if (indexRecordOf(state, block) === undefined) unindexed[block.kind].push(block);
     for (const blocks of Object.values(unindexed))

@@ -13,8 +13,9 @@ import { ArchiveReader } from '../../archive/reader.ts';
 import { BLOCK_ROWS_MAX, summaryOf } from '../../archive/summary.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
-import type { RecordWriter } from './stream-writes.ts';
+import type { RecordWriter, UsableStream } from './stream-writes.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 
 interface Item {
   readonly row: ArchiveRow;
@@ -112,10 +113,7 @@ export class ArchiveStore {
         const capacity =
           isRewrite || isReduced
             ? { share: Infinity, fill: roundBytesOf(stream, keeper.recordBytes) }
-            : {
-                share: archiveCapacity(state, stream.bytesMax, kind),
-                fill: capacityForUse('result', stream).fill,
-              };
+            : capacityOfNew(state, stream, kind);
         return this.#writeBlocks(writer, this.#within(kind, capacity, this.#encode(groups, isRewrite)));
       },
       refer: (context, blocks, { bytesMax }) => {
@@ -193,6 +191,21 @@ export class ArchiveStore {
       else yield* this.#cut(items, Math.ceil(items.length / pieces));
     }
   }
+}
+
+/** Cold rows are needed data, like the segments of idle tasks, and no part of the archive's share. */
+function capacityOfNew(
+  state: FleetState,
+  stream: UsableStream,
+  kind: ArchiveRow['kind'],
+): { readonly share: number; readonly fill: number } {
+  if (kind !== 'cold')
+    return {
+      share: archiveCapacity(state, stream.bytesMax, kind),
+      fill: capacityForUse('result', stream).fill,
+    };
+  const { live, fill } = capacityForUse('segments', stream);
+  return { share: Infinity, fill: Math.min(live, fill) };
 }
 
 function rowsOf(items: readonly Item[]): ArchiveRow[] {

@@ -46,7 +46,7 @@ export class BlockRewriter {
     const { state } = this.#leader;
     const block = state.blocks.get(id);
     if (block === undefined) return true;
-    if (block.kind === 'run' && !hasDeadRows(block)) return false;
+    if (block.kind !== 'key' && !hasDeadRows(block)) return false;
     const { rows } = available(yield* this.#store.reader.rowsOf(id));
     const kept = rows.flatMap((each): LiveRow[] => {
       const row = each.row.kind === 'key' ? keptKey(state, each.row, state.at) : each.row;

@@ -93,8 +93,8 @@ export class Candidates {
     } else if (type === 'task.assigned') this.#dequeued(event.id);
     else if (removesTasks(event)) {
       if (this.idleBytes + this.#failed.size > 0) for (const id of event.ids) this.#wake(id);
-    } else if (type === 'archive.recalled' && event.row.kind === 'run') {
-      this.look(present(this.#state.tasks.get(event.row.id), 'a recalled run'), this.#state.at);
+    } else if (type === 'archive.recalled' && event.row.kind !== 'key') {
+      this.look(present(this.#state.tasks.get(event.row.id), 'a recalled task'), this.#state.at);
     } else if ('id' in event) {
       if (type === 'task.cancelled' || type === 'task.failed') this.#dequeued(event.id);
       const task = this.#state.tasks.get(event.id as TaskId);

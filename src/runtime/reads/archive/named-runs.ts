@@ -1,5 +1,5 @@
 /** A list by name also has the archived runs that had the name last, one for each type, because the directory finds them without a scan. */
-import type { Task } from '../../../domain/base/state.ts';
+import { isEnded, type Task } from '../../../domain/base/state.ts';
 import { listMatcherOf, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import type { KeptTasks } from '../../values/kept-tasks.ts';
 import { keyOfTask, type CatalogFilter } from '../indexes/catalog.ts';
@@ -15,7 +15,7 @@ export function archivedByName(kept: KeptTasks, filter: CatalogFilter): Task[] {
   return kept
     .together(types, (type) => kept.archived({ type, name }) ?? [])
     .flat()
-    .filter((task) => (status ?? task.status) === task.status && matches?.(task) !== false);
+    .filter((task) => isEnded(task) && (status ?? task.status) === task.status && matches?.(task) !== false);
 }
 
 /** The page that `inMemory` would give if it also had these tasks. */

@@ -1,6 +1,6 @@
 /** The archived runs as the leader reaches them, through its directory. */
 import { addressOf, isInMemory } from '../../../domain/archive/addresses.ts';
-import type { RunRow } from '../../../domain/archive/rows.ts';
+import type { TaskRow } from '../../../domain/archive/rows.ts';
 import { problem } from '../../../domain/base/errors.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { inLanes, type Coroutine } from '../../../coroutine.ts';
@@ -26,12 +26,12 @@ export function ownArchive(
     reading -= 1;
     if (isInMemory(state(), lookup)) return 'inMemory';
     if (found.kind === 'unavailable') return archiveUnavailable(found);
-    return (found.rows.get(address)?.row as RunRow | undefined) ?? 'absent';
+    return (found.rows.get(address)?.row as TaskRow | undefined) ?? 'absent';
   }
   return {
     peek(lookup) {
       const found = reader.peek(addressOf(lookup));
-      return typeof found === 'string' ? found : (found.row as RunRow);
+      return typeof found === 'string' ? found : (found.row as TaskRow);
     },
     *find(lookups) {
       const findings: RunFinding[] = [];

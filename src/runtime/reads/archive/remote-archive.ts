@@ -1,6 +1,6 @@
 /** Both sides of the read with which a replica gets archived runs from the leader. Nothing is cached, so a deletion takes effect at once. */
 import { isInMemory } from '../../../domain/archive/addresses.ts';
-import type { RunRow } from '../../../domain/archive/rows.ts';
+import type { TaskRow } from '../../../domain/archive/rows.ts';
 import { errorKinds, problem, problemOf, type Problem } from '../../../domain/base/errors.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { answerTo } from '../../../coroutine.ts';
@@ -64,7 +64,7 @@ export function remoteArchive(replica: AskingReplica, ask: AskForRuns): RunArchi
 }
 
 function findingOf(run: ArchivedRuns['runs'][number]): RunFinding {
-  if (run.row !== undefined) return decodeTrusted(Buffer.from(run.row, 'base64')) as RunRow;
+  if (run.row !== undefined) return decodeTrusted(Buffer.from(run.row, 'base64')) as TaskRow;
   return run.isInMemory === true ? 'inMemory' : 'absent';
 }
 

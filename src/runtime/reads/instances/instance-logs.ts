@@ -27,6 +27,7 @@ import {
   type StoredInstanceRecord,
 } from './instance-records.ts';
 import { KeptTasks } from '../../values/kept-tasks.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -222,7 +223,9 @@ export class InstanceLogs {
     const last = unseen.at(-1);
     if (last !== undefined)
       return { snapshots: unseen.map(({ snapshot }) => snapshot), isCurrent, position: last.position };
-    const task = log.hasTask ? this.#taskOf(log.address) : undefined;
+    // A cold task still exists, and needs a read only if it is to be shown.
+    const isNeeded = log.hasTask && (isCurrent || !isCold(this.#state(), log.address));
+    const task = isNeeded ? this.#taskOf(log.address) : undefined;
     const isShown = isCurrent && task !== undefined && (isEnded(task) || stateOf(task) !== undefined);
     return {
       snapshots: isShown ? [snapshotOf(task, this.#state())] : [],

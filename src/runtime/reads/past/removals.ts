@@ -5,7 +5,7 @@
  */
 import { taskOf, type Asked, type Entry, type LedgerEvent } from '../../../domain/base/events.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
-import type { RunRow } from '../../../domain/archive/rows.ts';
+import type { TaskRow } from '../../../domain/archive/rows.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
@@ -49,9 +49,9 @@ export type TasksBefore = ReadonlyMap<TaskId, RemovedTask>;
 /** Call before the entry is applied. */
 export function tasksBefore({ events }: Entry, state: FleetState): TasksBefore {
   const found = new Map<TaskId, RemovedTask>();
-  const recalled = new Map<TaskId, RunRow>();
+  const recalled = new Map<TaskId, TaskRow>();
   for (const event of events) {
-    if (event.type === 'archive.recalled' && event.row.kind === 'run') recalled.set(event.row.id, event.row);
+    if (event.type === 'archive.recalled' && event.row.kind !== 'key') recalled.set(event.row.id, event.row);
     const id = removedBy(event);
     if (id === null) continue;
     const row = recalled.get(id);

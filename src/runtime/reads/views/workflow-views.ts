@@ -29,7 +29,6 @@ import type {
   WorkflowView,
 } from '../../../wire/messages/send.ts';
 import type { Cut } from '../paging/cursor.ts';
-import { remindersKeyOf } from '../../../domain/tasks/reminders.ts';
 import { previewInPlaceOf, previewOf } from './previews.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
 import { awaitedPeople, countPeople } from '../../../domain/votes/people.ts';
@@ -147,13 +146,13 @@ export function workflowView(
     saved: page.flatMap((each) => ('saved' in each ? each.saved : [])),
     messages: page.flatMap((each) => ('message' in each ? each.message : [])),
     children: page.flatMap((each) => ('child' in each ? each.child : [])),
-    ...(query.details === true && remindersView(state, task)),
+    ...(query.details === true && remindersView(cold.kept, task)),
     next: from + page.length < items.length ? String(from + page.length) : null,
   };
 }
 
-function remindersView(state: FleetState, { spec }: Task): Pick<WorkflowView, 'reminders'> {
-  const all = state.backlogs.get(remindersKeyOf(state, spec.id))?.messages;
+function remindersView(kept: KeptTasks, { spec }: Task): Pick<WorkflowView, 'reminders'> {
+  const all = kept.remindersOf(spec.id);
   if (all === undefined) return {};
   const first = all
     .slice(0, REMINDERS_MAX)

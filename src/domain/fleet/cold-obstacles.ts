@@ -1,0 +1,82 @@
+/**
+ * Which tasks may be cold rows. Only a request or the task's own timer recalls a row, so a task stays in memory while another record, or a
+ * scan of the state, may need it. Its payload and saved values can still move to segments (`cold/departures.ts`).
+ */
+import { requestsTo } from '../answers/answer-tables.ts';
+import { hasLingeringHandler } from '../archive/obstacles.ts';
+import { gatesOf, type FleetState, type Task } from '../base/state.ts';
+import { largeValuesNeededBy } from '../base/stored-value.ts';
+import { lastCapacityWaitOf } from '../capacity/capacity-wait.ts';
+import { keyRecipientOf } from '../keys/key-recipients.ts';
+import { backlogAt } from '../tasks/backlogs.ts';
+import { mayTryEarly } from '../tasks/early-tries.ts';
+import { remindersKeyOf } from '../tasks/reminders.ts';
+import { valuesOfMessage } from '../values/decide-values.ts';
+import { largeValuesOf } from '../values/task-values.ts';
+import { neededVersion } from '../versions/task-versions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
+import { failingStepsOf } from '../workflows/failing-steps.ts';
+import { refusedMessagesOf } from '../workflows/kept-messages.ts';
+import { nameRecordOf } from '../workflows/names.ts';
+import { stopOf } from '../workflows/stops.ts';
+
+/** The size of the row is judged when it is made, and its timer by the leader. */
+export function mayBeColdRow(state: FleetState, task: Task): boolean {
+  return isIdle(state, task) && !isNeeded(state, task) && !isUnfit(state, task);
+}
+
+/** It waits for a message or a time, and nothing is wrong with it. */
+function isIdle(state: FleetState, task: Task): boolean {
+  const { status, attempt, durable, spec } = task;
+  if (status !== 'suspended' || attempt === 0 || durable === undefined) return false;
+  return (
+    durable.mailbox.size === 0 &&
+    (durable.cleanup ?? durable.divergence) === undefined &&
+    !state.waking.has(spec.id) &&
+    !mayTryEarly(task) &&
+    lastCapacityWaitOf(task) === null &&
+    failingStepsOf(task).length === 0
+  );
+}
+
+function isNeeded(state: FleetState, task: Task): boolean {
+  const { id } = task.spec;
+  return (
+    hasRelatives(state, task) ||
+    backlogAt(state, { id }) !== undefined ||
+    (requestsTo(state, id)?.size ?? 0) > 0 ||
+    state.orphans.has(id) ||
+    stopOf(state, id) !== undefined ||
+    keyRecipientOf(state, id)?.restart !== undefined ||
+    hasLingeringHandler(state, task) ||
+    state.rejectionGroups.values().some(({ actors }) => actors.has(id))
+  );
+}
+
+/** A cancellation looks below the children that have failed. */
+function hasRelatives(state: FleetState, task: Task): boolean {
+  const { spec, durable, hookedFailures } = task;
+  const name = nameRecordOf(state, spec);
+  return (
+    (spec.parent ?? spec.tick ?? spec.source ?? spec.failure ?? spec.refused) !== undefined ||
+    (durable?.predecessor ?? hookedFailures ?? task.daemon) !== undefined ||
+    (durable?.children.size ?? 0) > 0 ||
+    durable?.past.some(({ status }) => status === 'failed') === true ||
+    (spec.options?.name !== undefined && (name?.latest !== spec.id || name.next !== null)) ||
+    gatesOf(task).length > 0 ||
+    refusedMessagesOf(state, task).length > 0
+  );
+}
+
+/** No row refers to a place in the value stream. */
+function isUnfit(state: FleetState, task: Task): boolean {
+  const reminders = state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages ?? [];
+  return (
+    neededVersion(task) > FIRST_VERSION ||
+    reminders.some(({ minVersion = 0 }) => minVersion > FIRST_VERSION) ||
+    (task.logs?.events ?? nameRecordOf(state, task.spec)?.series) !== undefined ||
+    largeValuesOf(task).length > 0 ||
+    largeValuesNeededBy(reminders.flatMap(valuesOfMessage)).length > 0 ||
+    task.segments?.some(({ parts }) => parts.length === 0) === true
+  );
+}

@@ -1,0 +1,90 @@
+/** An idle task as a row of the archive, and its way back into the state. */
+import { assert, present } from '../../lib/assert.ts';
+import { sumOf } from '../../lib/sum.ts';
+import type { ColdRow } from '../archive/rows.ts';
+import { taskBytes } from '../base/bytes.ts';
+import { isCold, setCold } from '../base/cold-tasks.ts';
+import { given } from '../base/fields.ts';
+import type { TaskId } from '../base/ids.ts';
+import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { keyWindowOf } from '../keys/key-lifetimes.ts';
+import { addKeyRecipient, removeKeyRecipient } from '../keys/key-recipients.ts';
+import { delayedBytes, type DelayedMessage } from '../messages/messages-model.ts';
+import { ownExpiryOf } from '../tasks/expiry.ts';
+import { remindersKeyOf } from '../tasks/reminders.ts';
+import { releaseSegments } from '../values/segments.ts';
+import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
+import { taskOfRow } from './archived-runs.ts';
+import { taskRow } from './task-rows.ts';
+
+/** The row of a task that has segments refers to them, and so can only be compared with another. */
+export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
+  const { id, type, options: { name } = {} } = task.spec;
+  const { burstAt = 0, wasUsed } = nameRecordOf(state, task.spec) ?? {};
+  const dueAt = dueTimeOf(state, task);
+  return {
+    kind: 'cold',
+    type,
+    id,
+    endedAt: currentAttempt(task)?.endedAt ?? task.submittedAt,
+    task: taskRow(task),
+    ...given({
+      dueAt: dueAt === Infinity ? undefined : dueAt,
+      named: name === undefined ? undefined : { name, burstAt, ...given({ wasUsed }) },
+      reminders: state.backlogs.get(remindersKeyOf(state, id))?.messages.slice(),
+      keyWindowMs: keyWindowOf(state, id),
+    }),
+  };
+}
+
+export function remindersOfRow({ reminders }: ColdRow): readonly DelayedMessage[] | undefined {
+  return reminders as readonly DelayedMessage[] | undefined;
+}
+
+/** The ledger time of the first timer or reminder of a suspended task, or infinity. */
+export function dueTimeOf(state: FleetState, task: Task): number {
+  const reminder = state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages[0];
+  return Math.min(task.dueAt ?? Infinity, ownExpiryOf(task) ?? Infinity, reminder?.dueAt ?? Infinity);
+}
+
+/** Takes the task out of the state, with its name and reminders. Its keys stay, and `counts` goes on counting it. */
+export function removeColdTask(state: FleetState, id: TaskId): void {
+  const { tasks, backlogs, names, bytes } = state;
+  const task = present(tasks.get(id), 'task ', id);
+  assert(task.status === 'suspended', 'a task that is not suspended becomes a cold row');
+  const { type, options: { name } = {} } = task.spec;
+  const reminders = backlogs.get(remindersKeyOf(state, id));
+  bytes.kept -= taskBytes(task) + (reminders?.bytes ?? 0);
+  if (reminders !== undefined) backlogs.delete(reminders.key);
+  if (name !== undefined) names.delete(nameKeyOf(type, name));
+  removeKeyRecipient(state, id);
+  releaseSegments(state, task);
+  tasks.delete(id);
+  setCold(state, id, true);
+}
+
+export function recallColdTask(state: FleetState, row: ColdRow): void {
+  const { id, type, named, keyWindowMs } = row;
+  const reminders = remindersOfRow(row);
+  const { tasks, backlogs, names, bytes } = state;
+  assert(isCold(state, id), 'a recalled task was not cold');
+  setCold(state, id, false);
+  const task = taskOfRow(row);
+  tasks.set(id, task);
+  bytes.kept += taskBytes(task);
+  if (keyWindowMs !== undefined) addKeyRecipient(state, id, keyWindowMs);
+  if (reminders !== undefined) {
+    const backlog = {
+      key: remindersKeyOf(state, id),
+      messages: [...reminders],
+      bytes: sumOf(reminders, delayedBytes),
+    };
+    backlogs.set(backlog.key, backlog);
+    bytes.kept += backlog.bytes;
+  }
+  if (named === undefined) return;
+  const { name, ...record } = named;
+  const key = nameKeyOf(type, name);
+  assert(!names.has(key), 'a name is both in memory and in the archive');
+  names.set(key, { key, latest: id, next: null, ...record });
+}
