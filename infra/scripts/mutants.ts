@@ -13,7 +13,7 @@ import { mutants } from '../../test/mutants/all.ts';
 import type { Mutant, Tests } from '../../test/mutants/mutant.ts';
 import { reliability } from '../../test/mutants/rules.ts';
 import { namesIn } from '../../test/support/test-names.ts';
-import { Copy, patternOf, root, type Outcome } from './mutation.ts';
+import { Copy, isForPytest, patternOf, root, type Outcome } from './mutation.ts';
 
 /** Copies in which tests run at the same time. */
 const COPIES = 2;
@@ -105,16 +105,16 @@ async function runAll(wanted: readonly Mutant[]): Promise<number> {
   return noticed < wanted.length || broken.length > 0 ? 1 : 0;
 }
 
-/** Entries without test names run whole files; all named tests share one run. */
+/** Entries without test names run whole files; all named tests of one runner share one run. */
 function groupsOf(wanted: readonly Mutant[]): Tests[] {
-  const whole = wanted.filter(({ tests }) => tests.names.length === 0);
-  const named = wanted.filter(({ tests }) => tests.names.length > 0);
-  return [whole, named]
-    .filter((group) => group.length > 0)
-    .map((group) => ({
-      files: [...new Set(group.flatMap(({ tests }) => tests.files))],
-      names: [...new Set(group.flatMap(({ tests }) => tests.names))],
-    }));
+  const groups = Map.groupBy(
+    wanted,
+    ({ tests }) => `${tests.names.length === 0} ${isForPytest(tests.files)}`,
+  );
+  return [...groups.values()].map((group) => ({
+    files: [...new Set(group.flatMap(({ tests }) => tests.files))],
+    names: [...new Set(group.flatMap(({ tests }) => tests.names))],
+  }));
 }
 
 /** Each copy runs one item at a time. The results are in the order of the items. */

@@ -35,7 +35,7 @@ interface TestReport {
 }
 
 export interface RunOptions {
-  /** Test files or folders, as vitest takes them. */
+  /** Test files or folders, as vitest takes them, or only files of pytest. */
   readonly files: readonly string[];
   /** Only tests whose names contain one of these. */
   readonly names?: readonly string[];
@@ -75,16 +75,12 @@ export class Copy {
   }
 
   async test(options: RunOptions): Promise<Outcome> {
-    const { files, names = [], isFirstFailureEnough = false, withinMs = WITHIN_MS } = options;
+    const { files, withinMs = WITHIN_MS } = options;
     const report = join(this.#folder, 'report.json');
     rmSync(report, { force: true });
-    const vitest = join(this.#folder, 'node_modules', '.bin', 'vitest');
-    // Two copies run at once, and more processes would only starve each other.
-    const flags = ['run', '--maxWorkers', '2', '--reporter', 'json', '--outputFile', report];
-    if (isFirstFailureEnough) flags.push('--bail', '1');
-    if (names.length > 0) flags.push('--testNamePattern', names.map(patternOf).join('|'));
+    const command = isForPytest(files) ? pytest(options, report) : vitest(options, report, this.#folder);
     // After the first failure or the timeout, tests are cut short and do not stop their servers.
-    const { exitCode, hasTimedOut } = await runAsGroup([vitest, ...flags, ...files], {
+    const { exitCode, hasTimedOut } = await runAsGroup([...command, ...files], {
       cwd: this.#folder,
       // Some mutants show only in a case that the small samples leave out.
       env: { ...process.env, SAMPLES: 'large' },
@@ -110,6 +106,25 @@ export class Copy {
   close(): void {
     rmSync(this.#folder, { recursive: true, force: true });
   }
+}
+
+export function isForPytest(files: readonly string[]): boolean {
+  return files.some((file) => file.endsWith('.py'));
+}
+
+function vitest({ names = [], isFirstFailureEnough }: RunOptions, report: string, folder: string): string[] {
+  // Two copies run at once, and more processes would only starve each other.
+  const flags = ['run', '--maxWorkers', '2', '--reporter', 'json', '--outputFile', report];
+  if (isFirstFailureEnough === true) flags.push('--bail', '1');
+  if (names.length > 0) flags.push('--testNamePattern', names.map(patternOf).join('|'));
+  return [join(folder, 'node_modules', '.bin', 'vitest'), ...flags];
+}
+
+/** Without bytecode files, whose check can miss a change within one second. The report lists only failed tests. */
+function pytest({ names = [], isFirstFailureEnough }: RunOptions, report: string): string[] {
+  const flags = [`--counts=${report}`, '-k', names.join(' or ')];
+  if (isFirstFailureEnough === true) flags.push('--exitfirst');
+  return [join(root, '.cache/python/bin/python'), '-B', '-m', 'pytest', ...flags];
 }
 
 function troubleOf(exitCode: number | null, failed: readonly string[]): string | null {

@@ -10,6 +10,7 @@ import { history } from './history.ts';
 import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
 import { permissions } from './permissions.ts';
+import { python } from './python.ts';
 import { tasks } from './tasks.ts';
 import { undos } from './undos.ts';
 import { values } from './values.ts';
@@ -26,5 +27,6 @@ export const mutants: readonly Mutant[] = [
   ...messages,
   ...approvals,
   ...permissions,
+  ...python,
   ...callers,
 ];

@@ -16,7 +16,7 @@ export interface Mutant {
 }
 
 export interface Tests {
-  /** Files, as vitest takes them. */
+  /** Files, as vitest or pytest takes them. */
   readonly files: readonly string[];
   /** Titles as written in the files. An empty list selects all. */
   readonly names: readonly string[];

@@ -58,7 +58,9 @@ def pytest_terminal_summary(terminalreporter, config):
         results = [
             {
                 "name": f"test/python/{each.fspath}",
-                "assertionResults": [{"status": "failed", "title": each.head_line, "failureMessages": []}],
+                "assertionResults": [
+                    {"status": "failed", "title": each.head_line, "fullName": each.head_line, "failureMessages": []}
+                ],
             }
             for each in failed
         ]

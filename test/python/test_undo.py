@@ -170,6 +170,24 @@ def test_a_retry_continues_failed_undos_and_an_undone_run_goes_no_further(begin,
         run.retry()
 
 
+def test_a_replay_does_not_go_on_from_undone_work_although_its_error_has_gone(begin, shop):
+    mistakes = [Declined("no")]
+
+    async def flaky(ctx):
+        await shop.book(ctx, "hold")
+        await shop.book(ctx, "reserve")
+        if mistakes:
+            raise mistakes.pop()
+        await shop.step(ctx, "bill", undo=False)
+        await ctx.commit()
+
+    shop.errors = {"-reserve": outage()}
+    until_status(run := begin(flaky), "failed")
+    run.retry()
+    assert until_status(run, "failed")["error"]["message"] == "no"
+    assert shop.story == "hold reserve -reserve -hold -reserve"
+
+
 def test_a_cancellation_continues_a_commit_in_doubt(begin, shop, rental):
     shop.errors["unlock"] = outage()
     run = begin(rental)

@@ -32,6 +32,7 @@ function inFolder(folder: string, end: string): string[] {
 
 /** The titles passed to `test` or `it`, and the keys of tables whose values are `play(…)` calls. */
 function namesOf(source: string, name: string): string[] {
+  if (name.endsWith('.py')) return source.match(/(?<=^def )test_\w+/gm) ?? [];
   const names: string[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isCallExpression(node) && /^(test|it)\b/.test(node.expression.getText(file))) {

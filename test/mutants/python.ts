@@ -1,0 +1,53 @@
+/** The rules of safety that the Python package implements itself. */
+import type { Mutant, Tests } from './mutant.ts';
+
+const source = (name: string): string => `src/python/conclave/${name}.py`;
+const test = (file: string, name: string): Tests => ({
+  files: [`test/python/test_${file}.py`],
+  names: [name],
+});
+
+export const python: readonly Mutant[] = [
+  {
+    breaks: 'in Python, an outage or a bug undoes a run',
+    file: source('_undos'),
+    find: 'or not (is_cancelled or is_final)',
+    replace: '',
+    tests: test('undo', 'test_an_outage_keeps_the_undos_for_a_cancellation_and_no_repair_forgets_them'),
+  },
+  {
+    breaks: 'in Python, a replay goes on from work that has been undone',
+    file: source('_undos'),
+    find: 'stored = journal.history.parts.get(CLOSING)',
+    replace: 'stored = None',
+    tests: test('undo', 'test_a_replay_does_not_go_on_from_undone_work_although_its_error_has_gone'),
+  },
+  {
+    breaks: 'in Python, a cancellation stops what follows a commit',
+    file: source('_undos'),
+    find: 'operation.is_cancellable = False\n        self._shields',
+    replace: 'self._shields',
+    tests: test('undo', 'test_a_cancellation_undoes_unless_the_commit_has_begun'),
+  },
+  {
+    breaks: 'in Python, a commit whose outcome is unknown is undone',
+    file: source('_undos'),
+    find: 'self._fail_in_doubt(operation, error)\n            return True',
+    replace: 'pass',
+    tests: test('undo', 'test_a_cancellation_continues_a_commit_in_doubt'),
+  },
+  {
+    breaks: 'in Python, code that has lost an undo goes on',
+    file: source('_undos'),
+    find: 'self._unmet = set(journal.history.pending_undos)',
+    replace: 'self._unmet = set()',
+    tests: test('undo', 'test_code_that_has_lost_an_undo_diverges_and_the_check_says_so'),
+  },
+  {
+    breaks: 'in Python, a suspension stores the index of a finally block',
+    file: source('_runner'),
+    find: 'if not self._journal.is_ending:',
+    replace: 'if True:',
+    tests: test('index', 'test_the_index_follows_the_handler_through_steps_waits_and_replays'),
+  },
+];
