@@ -16,7 +16,7 @@ test('a workflow runs each step once on one slot, and can reload more data than 
       'double',
       [1, 2].map((payload) => ({ type: 'double', payload })),
     );
-    await sleep('pause', 10);
+    await sleep('pause', 101);
     return [values.every((each, i) => each === large(i + 1)), doubled, await receive('go')];
   };
   const tasks: Record<string, Handler> = { flow, double: ({ payload }) => 2 * Number(payload) };

@@ -60,4 +60,29 @@ export const undos: readonly Mutant[] = [
     replace: '',
     tests: test('after the answer to a request that has one'),
   },
+  {
+    breaks:
+      'a cancellation stops at a short sleep, and misses the undo of the step that a crash has cut off behind it',
+    file: 'src/sdk/steps/kinds/waits.ts',
+    find: 'outlastsCancellation: () => operation.isCutOff && isLone(),',
+    replace: '',
+    tests: of('workflows/short-sleeps', 'a cancellation undoes that step (%i sleeps)'),
+  },
+  {
+    breaks: 'a step gets another now() after a crash',
+    file: 'src/sdk/steps/journal/journal.ts',
+    find: 'this.outbox.blocksEffects ||= this.outbox.holdsSleep;',
+    replace: '',
+    tests: of('workflows/short-sleeps', 'that step gets the same now()'),
+  },
+  {
+    breaks: 'a run that has failed forgets the short sleep before its failed step',
+    file: 'src/sdk/steps/journal/lifecycle.ts',
+    find: 'this.#parts.outbox.storeSleep();\n    this.#handler.storeResults();',
+    replace: 'this.#handler.storeResults();',
+    tests: of(
+      'workflows/short-sleeps',
+      'a cancellation of a run that has failed after a short sleep reaches the catch of that step',
+    ),
+  },
 ];

@@ -171,7 +171,7 @@ describe('beside a call that nearly reaches the limit of open children', () => {
         const { call, sleep } = context;
         const quick = sleep('first', 1).then(() => call('quick', tasks(5, 'quick')));
         await Promise.race([call('slow', tasks(999, 'unserved')), quick]);
-        await sleep('again', 1);
+        await sleep('again', 1_000);
         return [...workflowOf(context).saved.keys()].sort();
       },
     });

@@ -10,7 +10,7 @@ import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
 import { seedsOf } from '../support/sample.ts';
 import { compare } from './support/compare.ts';
-import { parseFeatures, stepOptions, type Mode } from './support/features.ts';
+import { laterFeatures, parseFeatures, type Mode } from './support/features.ts';
 import { play } from './support/on-conclave.ts';
 import { reportOf, Tally } from './support/report.ts';
 import { isEagerSeed } from '../archive/support/eager.ts';
@@ -29,7 +29,7 @@ const CLEANUP_SEEDS = [10747, 14003];
 const TIE_SEEDS = [16880, 18844];
 /** A plain timer leads to a step while a `save` waits for a new leader. */
 const SLOW_SAVE_SEEDS = [41293];
-/** They run without `stepOptions`, which would change the timing for which they were chosen. */
+/** They run without `laterFeatures`, which would change the timing for which they were chosen. */
 const CHOSEN_SEEDS = [...RACE_SEEDS, ...CLEANUP_SEEDS, ...TIE_SEEDS, ...SLOW_SAVE_SEEDS];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES, REPLAY } = process.env;
@@ -55,7 +55,7 @@ test.each(cases)('seed %i gives what plain async code can give (%s)', async (see
   const caches = cachesFor(seed % 5);
   const features = RARE_SEEDS.includes(seed)
     ? []
-    : allowed.filter((each) => !(CHOSEN_SEEDS.includes(seed) && stepOptions.includes(each)));
+    : allowed.filter((each) => !(CHOSEN_SEEDS.includes(seed) && laterFeatures.includes(each)));
   const isEager = isEagerSeed(seed) && ![...RARE_SEEDS, ...CHOSEN_SEEDS].includes(seed);
   const runs = await play(seed, { isEager, hasFaults, features, mode, isPadded: caches !== 'unused' });
   for (const run of runs) {

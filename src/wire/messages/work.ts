@@ -194,6 +194,8 @@ export const AssignmentSchema = Type.Object({
   priority: Type.Integer(),
   /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
   isTimed: Type.Optional(Type.Boolean()),
+  /** The attempt need not suspend for a sleep of at most 100 ms that ends in its first second. Only for a workflow. */
+  keepsSlotInShortSleeps: Type.Optional(Type.Boolean()),
   /** Once its handler is aborted, report `returned` when that ends, however it does. Only to an agent with the feature `daemons`. */
   isDaemon: Type.Optional(Type.Boolean()),
   /** The leader fails the attempt if heartbeats show no progress for too long, so no heartbeat may omit that. */

@@ -71,7 +71,7 @@ test('a live reader follows more suspensions than the ledger keeps, and a late o
   const { fleet } = await fleetWith(async (_task, { write, sleep }) => {
     for (const i of range(50)) {
       write(i);
-      await sleep(`rest-${i}`, 10);
+      await sleep(`rest-${i}`, 101);
     }
   });
   const task = await fleet.submit({ type: 'work', keepOutput: false });
@@ -91,7 +91,7 @@ test('a reader waits through days of virtual time', async () => {
 test('a fresh retry withdraws the output of all attempts', async () => {
   const { fleet } = await fleetWith(async ({ attempt }, { write, sleep }) => {
     write('before');
-    await sleep('rest', 10);
+    await sleep('rest', 101);
     write('after');
     if (attempt === 2) throw new Error('broken');
   });

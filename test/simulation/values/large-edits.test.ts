@@ -22,7 +22,7 @@ const room = defineActor('room', {
     say: ({ state }, line) => void (state.said = state.lines.push(line)),
     replace: ({ state }, { from, count, lines }) => void state.lines.splice(from, count, ...lines),
     async sayLater({ state, step, sleep }, line) {
-      await sleep('wait', 10);
+      await sleep('wait', 101);
       state.said = state.lines.push(await step('filter', () => line));
     },
     sayAndRemind({ state, reminders }, line) {

@@ -90,7 +90,7 @@ test('an attempt gives its slot back while the stream does not answer for its sa
 
 test('the unreadable result of a cold task keeps no other outcome from its client', async () => {
   const { fleet, damage, pass, connectFleet } = await damagedFleet({
-    tasks: { run: async (_, { sleep }) => sleep('a moment', 100).then(() => textOf(5_000, 'made')) },
+    tasks: { run: async (_, { sleep }) => sleep('a moment', 101).then(() => textOf(5_000, 'made')) },
   });
   const hurt = await fleet.submit({ type: 'run' });
   await pass(5 * SECOND);

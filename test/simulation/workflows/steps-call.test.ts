@@ -109,7 +109,7 @@ test('a list of thousands is submitted once each, under crashes', async () => {
           'all',
           list(2_200, (i) => `${i} `.repeat(40)),
         );
-        await sleep('then', 1);
+        await sleep('then', 101);
         return (
           results.every((each, i) => (each as { echo: string }).echo === `${i} `.repeat(40)) && results.length
         );
@@ -132,7 +132,7 @@ test('large payloads and results are split across entries and values', async () 
         list(Number(payload), () => large),
         { settled: true },
       );
-      if (payload === 3) await sleep('then', 1);
+      if (payload === 3) await sleep('then', 101);
       return outcomes.map(({ result, error }) => error?.code ?? result === large).sort();
     },
   });

@@ -268,7 +268,7 @@ test('bad arguments throw INVALID and name the field', async () => {
 test('the members work through a copy, a proxy or an object that inherits from the context', async () => {
   const inner: Handler = async (_, { step, sleep, saved }) => {
     await step('a', () => 1);
-    await sleep('b', 1);
+    await sleep('b', 1_000);
     return saved;
   };
   const { outcome } = await lenientStage({
@@ -313,7 +313,7 @@ test('ask returns the decision, and opens one vote', async () => {
   const { fleet, pass } = await lenientStage({
     work: async (_, { ask, sleep }) => {
       const answer = await ask('may', { type: 'isolate', data: { host: 7 }, people: ['alice'] });
-      await sleep('after', 1);
+      await sleep('after', 101);
       return answer;
     },
   });
@@ -391,7 +391,7 @@ describe('receive', () => {
       work: async (_, { receive, sleep }) => {
         const messages: unknown[] = [];
         for (let i = 0; i < 5; i += 1) messages.push(await receive(`m${i}`));
-        await sleep('pause', 1);
+        await sleep('pause', 101);
         return messages.map((each, i) => each === large(i));
       },
     });

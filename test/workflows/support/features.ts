@@ -12,7 +12,9 @@ const changes = ['add', 'remove', 'reorder', 'resize', 'add-in-race', 'remove-in
 const themes = ['cancel', 'outages', 'timers', 'timeouts', ...changes] as const;
 /** `step-options.ts` adds these to a finished program. */
 export const stepOptions = ['once', 'signals'] as const;
-const features = [...additions, ...themes, ...stepOptions];
+/** These change the timing of a finished program. */
+export const laterFeatures = [...stepOptions, 'short-sleeps'] as const;
+const features = [...additions, ...themes, ...laterFeatures];
 
 export type Feature = (typeof features)[number];
 

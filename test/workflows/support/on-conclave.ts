@@ -9,6 +9,7 @@ import { flowTypeOf, handlersOf, type Setting } from './handlers.ts';
 import { watchLedger } from './ledger-watch.ts';
 import type { Program } from './programs.ts';
 import { Run } from './run.ts';
+import { withShortSleeps } from './short-sleeps.ts';
 import { withStepOptions } from './step-options.ts';
 import { eager } from '../../archive/support/eager.ts';
 
@@ -43,7 +44,7 @@ export async function play(
   const { world } = simulation;
   const [random, forFeatures] = [world.random('programs'), world.random('features')];
   const unitMs = hasFaults ? UNIT_MS.faulty : UNIT_MS.calm;
-  const forOptions = world.random('step options');
+  const [forOptions, forSleeps] = [world.random('step options'), world.random('short sleeps')];
   const generated = Array.from({ length: PROGRAMS }, () =>
     new ProgramGenerator({
       random,
@@ -51,7 +52,7 @@ export async function play(
       mayCancel: hasFaults,
       features: chooseFeatures(forFeatures, features),
     }).program(),
-  ).map((program) => withStepOptions(program, forOptions, features));
+  ).map((program) => withShortSleeps(withStepOptions(program, forOptions, features), forSleeps, features));
   const programs = mode === 'workflow' ? withMoreRetries(generated) : generated;
   const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, mode, () => world.now));
   const setting = { simulation, runs, hasFaults, isPadded };

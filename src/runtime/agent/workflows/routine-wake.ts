@@ -16,6 +16,7 @@ function lastingOf(assignment: Assignment): object {
     isStarted: _s,
     tags: _g,
     charts: _c,
+    keepsSlotInShortSleeps: _k,
     ...rest
   } = assignment;
   const { payload: _p, largePayload: _l, isPayloadOmitted: _o, instance: _i, durable, ...lasting } = rest;

@@ -93,6 +93,8 @@ export interface WorkflowAttempt {
   readonly number: number;
   /** An earlier attempt has ended without telling how far it got. */
   readonly followsLoss?: boolean | undefined;
+  /** See the assignment's field. */
+  readonly keepsSlotInShortSleeps?: boolean | undefined;
   /** Ledger time of the assignment. Every message stored before it is in `messages`. */
   readonly at: number;
   /** Estimated ledger time, never before `at`. */

@@ -27,6 +27,7 @@ import { hasRecordedWork } from '../../../domain/workflows/recorded-work.ts';
 import { tokenOffsetOf } from '../../../domain/restores/tokens.ts';
 import { awaitedRequestsOf } from '../../../domain/workflows/awaited-requests.ts';
 import { preliminaryAttemptsOf } from '../../../domain/tasks/cleanup-terms.ts';
+import { keepsSlotInShortSleeps } from '../../../domain/placement/short-sleeps.ts';
 import { submitterBytes } from '../../../domain/base/submitter.ts';
 
 /** One work message while it is being composed. */
@@ -78,6 +79,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (largePayload !== undefined) assignment.largePayload = largePayload;
   if (isOmitted) assignment.isPayloadOmitted = true;
   if (runTimeoutMs !== null) assignment.isTimed = true;
+  if (keepsSlotInShortSleeps(draft.state, task, attempt)) assignment.keepsSlotInShortSleeps = true;
   if (attempt.startedAt !== null) assignment.isStarted = true;
   if (spec.tick !== undefined) assignment.tick = spec.tick;
   if (spec.submitter !== undefined) assignment.submitter = spec.submitter;

@@ -34,7 +34,11 @@ export class CutOffSteps {
   /** Call when the handler has begun an operation. `previous` is the one whose outcome has led to it. */
   begun(operation: Operation, saved: SavedValue | undefined, previous: Operation | undefined): void {
     const { kind, behaviour } = operation;
-    operation.isPastLoss = previous?.isPastLoss === true;
+    // Only a step may have begun before the sleep that led to it was stored.
+    const followsSleep = previous?.kind === 'sleep' && previous.isCutOff;
+    operation.isPastLoss = previous?.isPastLoss === true || (followsSleep && kind !== 'step');
+    if (behaviour.mayLackRecord === true && saved === undefined && !operation.isPastLoss)
+      operation.isCutOff = this.#followsLoss || this.#parts.attempt.cancellation?.wasCutOff === true;
     if (kind !== 'step' || behaviour.stopsAtOnce === true) return;
     const record = saved?.kind === recordKinds.try ? (saved.value as TryRecord) : {};
     const { isRunning, isCutOff, until = 0, isFixed }: Partial<TryRecord> = record;
@@ -65,7 +69,8 @@ export class CutOffSteps {
     const { names, outbox, work } = this.#parts;
     if (!names.reserveSpare(MARK)) return;
     for (const each of work.operations) {
-      const hasBegun = each.state !== 'waiting' && (each.isCutOff || each.running !== null);
+      const hasBegun =
+        each.kind === 'step' && each.state !== 'waiting' && (each.isCutOff || each.running !== null);
       if (hasBegun && each !== except && each.scope === null && !each.hasRecordedEnd)
         announceTry(
           this.#parts,

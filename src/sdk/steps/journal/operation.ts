@@ -39,9 +39,10 @@ export interface End {
    * - `first`: before the handler gets the outcome.
    * - `beforeEffects`: before the next step runs.
    * - `lazily`: with the next write, because any attempt would come to the same outcome. Beside other work it means `beforeEffects`.
+   * - `withNextStep`: with the result of the next step, or before anything else. Only for a sleep without a record of its beginning.
    * - `ifHandled`: only if the handler awaits this failure and goes on.
    */
-  readonly stored: 'first' | 'beforeEffects' | 'lazily' | 'ifHandled';
+  readonly stored: 'first' | 'beforeEffects' | 'lazily' | 'withNextStep' | 'ifHandled';
   /** The try whose output the record keeps. */
   readonly writer?: StepTry | undefined;
 }
@@ -83,6 +84,10 @@ export interface PendingWait {
   readonly beginning?: Pick<Value, 'value' | 'tookMs'>;
   /** The pause between two tries of a step. Its outcome is nothing that the handler sees. */
   readonly isPause?: true;
+  /** A sleep for which the attempt stays. */
+  readonly isShort?: boolean;
+  /** Whether such a sleep needs no record of its beginning so far. */
+  readonly isUnrecorded?: () => boolean;
   /** The leader may wake the task before that pause is over, for an extra try. */
   readonly mayEndEarly?: boolean;
 }
@@ -119,6 +124,8 @@ export interface Behaviour {
   /** `signal` is the option of a step, and so also aborts a running try. One that a library has added does not. */
   readonly abortsTries?: boolean;
   readonly atMostOnce?: boolean | undefined;
+  /** A short sleep, after which a step may run before either has a record. See `short-sleeps.ts`. */
+  readonly mayLackRecord?: boolean;
   /** A cancellation gives this step neither a grace nor a further try, as it does a model call. */
   readonly stopsAtOnce?: boolean;
   /**
@@ -192,7 +199,7 @@ export class Operation implements PromiseUse {
   isFinishing = false;
   /** It is the next effect after a compensation, and is not spared. */
   followsCompensation = false;
-  /** A try of this step may have had its effect without an outcome. See `cut-off-steps.ts`, and `seeksOutcome`. */
+  /** A try of this step, or of the step after this sleep, may have had its effect without an outcome. See `cut-off-steps.ts`, and `seeksOutcome`. */
   isCutOff = false;
   /** A lost attempt cannot have got past it: this one has stored its outcome, or an outcome that has led to it. */
   isPastLoss = false;

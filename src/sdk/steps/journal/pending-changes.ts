@@ -10,10 +10,11 @@ import { merged } from './merged-changes.ts';
 
 /**
  * - `lazily`: with the next write.
+ * - `withNextStep`: like `lazily`, for the end of a sleep that has no other record. See `holdsSleep`.
  * - `soon`: as soon as the handler has nothing more to add, even if the attempt goes on.
  * - `beforeEffects`: like `soon`, and no step may run until it is stored.
  */
-type Urgency = 'lazily' | 'soon' | 'beforeEffects';
+type Urgency = 'lazily' | 'withNextStep' | 'soon' | 'beforeEffects';
 
 export interface PendingChangesOptions {
   readonly attempt: Pick<WorkflowAttempt, 'commit' | 'tryEnded' | 'changesBytesMax'>;
@@ -29,6 +30,8 @@ export class PendingChanges {
   isUrgent = false;
   /** Whether it holds something that must be stored before the next effect. */
   blocksEffects = false;
+  /** Whether it holds the only record of a sleep. A replay allows for that only if nothing but a step has followed. */
+  holdsSleep = false;
   /** Commits that are not answered yet. */
   inFlight = 0;
   readonly #options: PendingChangesOptions;
@@ -56,7 +59,8 @@ export class PendingChanges {
     if (takesBack || this.#bytes + bytes > this.#options.attempt.changesBytesMax) void this.flush();
     this.#items.push(changes);
     this.#bytes += bytes;
-    this.isUrgent ||= urgency !== 'lazily';
+    this.holdsSleep ||= urgency === 'withNextStep';
+    this.isUrgent ||= urgency === 'soon' || urgency === 'beforeEffects';
     this.blocksEffects ||= urgency === 'beforeEffects';
   }
 
@@ -104,6 +108,10 @@ export class PendingChanges {
     return stored;
   }
 
+  storeSleep(): void {
+    if (this.holdsSleep) void this.flush();
+  }
+
   /** Resolves when an effect may follow, or is null if it may at once. */
   beforeEffect(): Promise<void> | null {
     return this.blocksEffects ? this.flush() : this.#barrier;
@@ -115,7 +123,7 @@ export class PendingChanges {
     const changes = merged(this.#items);
     this.#items = [];
     this.#bytes = 0;
-    this.isUrgent = this.blocksEffects = false;
+    this.isUrgent = this.blocksEffects = this.holdsSleep = false;
     return this.withShown(changes);
   }
 

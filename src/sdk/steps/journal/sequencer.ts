@@ -466,7 +466,7 @@ export class ScopeSequencer {
   #watch(): void {
     const { outbox } = this.#parts;
     if (this.waits === null || this.waits.size === 0) return;
-    this.waits.recordBeginnings();
+    if (!this.waits.hasOnlyUnrecordedSleep) this.waits.recordBeginnings();
     if (outbox.isUrgent) void outbox.flush();
     this.waits.watch(this.#ends.finished.at(-1)?.at ?? 0);
   }
@@ -555,7 +555,7 @@ export class ScopeSequencer {
       order,
       record,
       isReplayed: false,
-      precedesEffects: stored !== 'lazily',
+      precedesEffects: stored !== 'lazily' && stored !== 'withNextStep',
     });
   }
 
