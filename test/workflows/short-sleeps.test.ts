@@ -17,7 +17,7 @@ const paced = (rounds, ms) =>
     return attempts;
   });
 
-async function attemptsOf(handler, { options = {}, prepare = () => null } = {}) {
+async function attemptsOf(handler, { options = {}, prepare = (_fleet) => Promise.resolve() } = {}) {
   const { fleet, deploy, settled } = await deployedFleet();
   await deploy('worker', [handler]);
   await prepare(fleet);
