@@ -38,7 +38,10 @@ function limiter() {
 
 test.for(rounds)('each effect stands in a committed run, or is undone once (%i)', async (round) => {
   const seed = SEED * 1_000 + round;
-  const [s, random] = [await shop({ seed }), new SeededRandom(seed)];
+  const [s, random] = [
+    await shop({ seed, settings: round % 2 === 0 ? {} : { coldAfterMs: 1 } }),
+    new SeededRandom(seed),
+  ];
   const programs = Array.from({ length: RUNS }, () => programOf(random, 3));
   /** For each run, the keys with which each effect was made and undone. */
   const books = programs.map(() => new Map<string, { done: Set<string>; undone: Set<string> }>());
@@ -75,7 +78,7 @@ test.for(rounds)('each effect stands in a committed run, or is undone once (%i)'
     if (kind === 'step' || kind === 'once')
       await step(name, make(id, name), { undo: undo(id, name), atMostOnce: kind === 'once' });
     else if (kind === 'mail') await step(name, () => s.slow(200), { undo: false });
-    else if (kind === 'sleep') await sleep(name, 400);
+    else if (kind === 'sleep') await sleep(name, id % 2 === 0 ? 400 : 40);
     else if (kind === 'children') {
       const children = [0, 1].map((i) => part.task({ id, name: `${name}[${i}]` }));
       await call(name, children, { undo: (info) => undo(id, info.result)(info) });

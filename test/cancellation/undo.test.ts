@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { fakeContext, fakeTask } from '../../src/simulation/index.ts';
+import { eagerlyCold } from '../archive/support/eager.ts';
 import { attention } from './attention.ts';
 import { DAY, errors, HOUR, MINUTE, SECOND, shop } from './shop.ts';
 
@@ -563,4 +564,33 @@ test('the unknown outcome of a step without an undo does not keep a cancelled ru
   });
   await task.cancel();
   expect(await s.after(task, 2 * HOUR)).toBe('cancelled isolate -isolate');
+});
+
+describe('a waiting run with undos', () => {
+  const handlerOf =
+    (s, undos) =>
+    async (_, { step, sleep, commit }) => {
+      for (const name of 'ab')
+        await step(name, () => (s.note(name), name.repeat(5_000)), {
+          undo: undos.includes(name) && (({ result }) => s.note(`-${result[0]}`)),
+        });
+      await sleep('wait', 30 * DAY);
+      await commit();
+    };
+
+  test.for([{ coldAfterMs: 1 }, eagerlyCold])('is undone after it has gone cold (%o)', async (settings) => {
+    const s = await sagas({ settings });
+    const task = await s.begin(handlerOf(s, 'ab'), { forMs: HOUR });
+    expect(await s.cancel(task)).toBe('cancelled -b -a');
+  });
+
+  test.for([
+    ['ab', 'follows'],
+    ['a', 'diverges'],
+  ] as const)('is checked against code with the undos of %s, which %s', async ([undos, verdict]) => {
+    const s = await sagas();
+    await s.begin(handlerOf(s, 'ab'));
+    const { counts } = await s.fleet.check(defineWorkflow('order').handle(handlerOf(s, undos)));
+    expect([counts[verdict], s.effects]).toEqual([1, ['a', 'b']]);
+  });
 });
