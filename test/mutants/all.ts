@@ -6,6 +6,7 @@ import { appends } from './appends.ts';
 import { approvals } from './approvals.ts';
 import { callers } from './callers.ts';
 import { cancellation } from './cancellation.ts';
+import { coldRows } from './cold-rows.ts';
 import { history } from './history.ts';
 import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
@@ -21,6 +22,7 @@ export const mutants: readonly Mutant[] = [
   ...history,
   ...tasks,
   ...values,
+  ...coldRows,
   ...workflows,
   ...cancellation,
   ...undos,

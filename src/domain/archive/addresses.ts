@@ -50,7 +50,9 @@ export function isInMemory(state: FleetState, lookup: Lookup): boolean {
     const id = lookup.id as TaskId;
     return !isCold(state, id) && (state.tasks.has(id) || keptSuccessorOf(state, id) !== undefined);
   }
-  return 'key' in lookup ? state.keys.has(lookup.key) : state.names.has(nameKeyOf(lookup.type, lookup.name));
+  if ('key' in lookup) return state.keys.has(lookup.key);
+  const record = state.names.get(nameKeyOf(lookup.type, lookup.name));
+  return record !== undefined && !isCold(state, record.latest);
 }
 
 export function addressesOf(row: ArchiveRow): ArchiveAddress[] {

@@ -33,6 +33,8 @@ export interface Block {
   readonly isReduced?: true;
   /** Only of cold rows with timers: a ledger time that is not later than the `dueAt` of any live row. */
   readonly dueAt?: number;
+  /** Only of cold rows with a `version`: the highest. */
+  readonly version?: number;
 }
 
 /** A record with the summaries of many blocks, from which directories load. Replaced, never changed in place. */
@@ -126,6 +128,7 @@ const blockRow = rowOf<Block>('a block', {
   onceEndedTo: column.numberOrNull,
   isReduced: column.added(),
   dueAt: column.added(),
+  version: column.added(),
 });
 
 const indexRow = rowOf<IndexRecord>('an index record', {

@@ -17,6 +17,7 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
   const ends = live.map(({ endedAt }) => endedAt);
   const kept = live.flatMap(({ keptUntil }) => keptUntil ?? []);
   const onceEnds = live.flatMap((row) => (row.kind === 'run' && row.isOnce === true ? row.endedAt : []));
+  const versions = live.flatMap((row) => (row.kind === 'cold' ? (row.version ?? []) : []));
   return {
     id,
     kind,
@@ -33,6 +34,7 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
     onceEndedTo: onceEnds.length === 0 ? null : Math.max(...onceEnds),
     ...(live.every((row) => row.kind === 'run' && row.isReduced === true) && { isReduced: true }),
     ...dueTimeAmong(live),
+    ...(versions.length > 0 && { version: Math.max(...versions) }),
   };
 }
 

@@ -41,6 +41,8 @@ export interface ColdRow extends RowFields {
   readonly named?: { readonly name: string } & Pick<NameRecord, 'burstAt' | 'wasUsed'>;
   /** Only if it continues a chain: the id of the chain's first task. */
   readonly first?: TaskId;
+  /** Only if it or one of its reminders needs a version above the first: the highest. */
+  readonly version?: number;
   /** Read them with `remindersOfRow`. */
   readonly reminders?: readonly object[];
   /** Only if its messages have keys: the longest of their windows. */

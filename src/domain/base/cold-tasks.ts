@@ -60,7 +60,7 @@ export function taskInMemory<Task>(
   state: ColdChains & { readonly tasks: Tasks<Task> },
   id: TaskId,
 ): Task | undefined {
-  return isCold(state, id) ? undefined : state.tasks.get(id);
+  return isCold(state, id) ? unguarded(state.tasks, 'get', id) : state.tasks.get(id);
 }
 
 /** `taskInMemory` for reading only: see `Tasks.peek`. */
@@ -68,7 +68,12 @@ export function peekInMemory<Task>(
   state: ColdChains & { readonly tasks: Tasks<Task> },
   id: TaskId,
 ): Task | undefined {
-  return isCold(state, id) ? undefined : state.tasks.peek(id);
+  return isCold(state, id) ? unguarded(state.tasks, 'peek', id) : state.tasks.peek(id);
+}
+
+/** An earlier task of a cold chain may be in memory. */
+function unguarded<Task>(tasks: Tasks<Task>, method: 'get' | 'peek', id: TaskId): Task | undefined {
+  return guardingColdTasks(null, () => tasks[method](id));
 }
 
 /** So many cold rows count as one task against `tasksMax`. */

@@ -3,6 +3,7 @@ import { runningRoleOf } from './actor-tasks.ts';
 import { poolOf, shareSlots, slotPools, slotsFor, slotsIn, type SlotPool } from './slots.ts';
 import { isListening } from './source.ts';
 import { partsOfKey, type FleetState, type Member, type Task } from './state.ts';
+import { peekInMemory } from './cold-tasks.ts';
 
 /** Whether the task's open attempt uses a slot. */
 export function usesSlot({ spec, durable }: Task): boolean {
@@ -42,9 +43,9 @@ export function isHungFor(state: FleetState, member: Member, type: string): bool
   return member.lingering.size >= slots && lingeringIn(state, member, pool).length >= slots;
 }
 
-function poolOfLingering({ tasks, droppedHandlers }: FleetState, { profile }: Member, key: string): SlotPool {
+function poolOfLingering(state: FleetState, { profile }: Member, key: string): SlotPool {
   if (profile.pools === undefined) return 'tasks';
-  const spec = tasks.peek(partsOfKey(key).id)?.spec ?? droppedHandlers.get(key);
+  const spec = peekInMemory(state, partsOfKey(key).id)?.spec ?? state.droppedHandlers.get(key);
   return spec === undefined ? 'tasks' : poolOf(profile, spec.type);
 }
 

@@ -50,7 +50,7 @@ export function noteHookStatus({ openHooks }: FleetState, hook: Task, { id }: Ho
 /** Call when a task has been deleted with its chain. Their open hooks have copies of their payloads, and must follow once they end. */
 export function markHooksOfDeleted({ openHooks, tasks }: FleetState, deleted: TaskId): void {
   for (const { id, hooks } of openHooks.values()) {
-    if (tasks.has(id) || chainOf(id) !== chainOf(deleted)) continue;
+    if (chainOf(id) !== chainOf(deleted) || tasks.has(id)) continue;
     for (const hook of hooks) present(tasks.get(hook), 'task ', hook).isDeletedAtEnd = true;
   }
 }

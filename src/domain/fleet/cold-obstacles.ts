@@ -13,12 +13,11 @@ import { mayTryEarly } from '../tasks/early-tries.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { largeValuesOf } from '../values/task-values.ts';
-import { neededVersion } from '../versions/task-versions.ts';
-import { FIRST_VERSION } from '../versions/versions.ts';
 import { failingStepsOf } from '../workflows/failing-steps.ts';
 import { refusedMessagesOf } from '../workflows/kept-messages.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { stopOf } from '../workflows/stops.ts';
+import { refusedMessageTypeOf } from '../base/refused-message.ts';
 
 /** The size of the row is judged when it is made, and its timer by the leader. */
 export function mayBeColdRow(state: FleetState, task: Task): boolean {
@@ -59,22 +58,26 @@ function hasRelatives(state: FleetState, task: Task): boolean {
   const name = nameRecordOf(state, spec);
   return (
     (spec.parent ?? spec.tick ?? spec.source ?? spec.failure ?? spec.refused) !== undefined ||
-    (durable?.predecessor ?? hookedFailures ?? task.daemon) !== undefined ||
+    (hookedFailures ?? task.daemon) !== undefined ||
     (durable?.children.size ?? 0) > 0 ||
     durable?.past.some(({ status }) => status === 'failed') === true ||
     (spec.options?.name !== undefined && (name?.latest !== spec.id || name.next !== null)) ||
     gatesOf(task).length > 0 ||
-    refusedMessagesOf(state, task).length > 0
+    mayHaveRefusedMessages(state, task)
   );
+}
+
+/** The retry of such a message goes to the latest task of its recipient's chain. */
+function mayHaveRefusedMessages(state: FleetState, task: Task): boolean {
+  return task.durable?.predecessor === undefined
+    ? refusedMessagesOf(state, task).length > 0
+    : state.counts.tasksByType.has(refusedMessageTypeOf(task.spec.type));
 }
 
 /** No row refers to a place in the value stream. */
 function isUnfit(state: FleetState, task: Task): boolean {
   const reminders = state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages ?? [];
   return (
-    neededVersion(task) > FIRST_VERSION ||
-    reminders.some(({ minVersion = 0 }) => minVersion > FIRST_VERSION) ||
-    (task.logs?.events ?? nameRecordOf(state, task.spec)?.series) !== undefined ||
     largeValuesOf(task).length > 0 ||
     largeValuesNeededBy(reminders.flatMap(valuesOfMessage)).length > 0 ||
     task.segments?.some(({ parts }) => parts.length === 0) === true

@@ -4,6 +4,7 @@ import { blockOf, setBlock } from '../archive/blocks.ts';
 import { countColdChains, isCold } from '../base/cold-tasks.ts';
 import type { Feature } from '../base/feature.ts';
 import { given } from '../base/fields.ts';
+import { keptSuccessorOf } from '../workflows/chains.ts';
 
 export const coldRowsFeature: Feature<'coldRows'> = {
   apply: {
@@ -17,6 +18,10 @@ export const coldRowsFeature: Feature<'coldRows'> = {
     check(countColdChains(state) === coldTasks, 'the bitmap of cold tasks does not match their rows');
     check(sumOf(coldTypes.values(), (each) => each.tasks) === coldTasks, 'the cold types are miscounted');
     if (coldTasks === 0) return;
-    for (const id of tasks.keys()) check(!isCold(state, id), `task ${id} is both in memory and cold`);
+    for (const id of tasks.keys())
+      check(
+        !isCold(state, id) || keptSuccessorOf(state, id) !== undefined,
+        `task ${id} is both in memory and cold`,
+      );
   },
 };

@@ -16,12 +16,17 @@ import { releaseSegments } from '../values/segments.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
 import { taskOfRow } from './archived-runs.ts';
 import { taskRow } from './task-rows.ts';
+import { firstIdOf } from '../workflows/chains.ts';
+import { neededVersion } from '../versions/task-versions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
 
 /** The row of a task that has segments refers to them, and so can only be compared with another. */
 export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
   const { id, type, options: { name } = {} } = task.spec;
   const { burstAt = 0, wasUsed } = nameRecordOf(state, task.spec) ?? {};
-  const dueAt = dueTimeOf(state, task);
+  const [dueAt, first] = [dueTimeOf(state, task), firstIdOf(state, id)];
+  const reminders = state.backlogs.get(remindersKeyOf(state, id))?.messages.slice();
+  const version = Math.max(neededVersion(task), ...(reminders ?? []).map(({ minVersion = 0 }) => minVersion));
   return {
     kind: 'cold',
     type,
@@ -31,7 +36,9 @@ export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
     ...given({
       dueAt: dueAt === Infinity ? undefined : dueAt,
       named: name === undefined ? undefined : { name, burstAt, ...given({ wasUsed }) },
-      reminders: state.backlogs.get(remindersKeyOf(state, id))?.messages.slice(),
+      first: first === id ? undefined : first,
+      version: version > FIRST_VERSION ? version : undefined,
+      reminders,
       keyWindowMs: keyWindowOf(state, id),
     }),
   };
@@ -47,16 +54,19 @@ export function dueTimeOf(state: FleetState, task: Task): number {
   return Math.min(task.dueAt ?? Infinity, ownExpiryOf(task) ?? Infinity, reminder?.dueAt ?? Infinity);
 }
 
-/** Takes the task out of the state, with its name and reminders. Its keys stay, and `counts` goes on counting it. */
+/**
+ * Takes the task out of the state, with its name and reminders. `counts` goes on counting it. What others look up without a request stays:
+ * its keys, the record of its chain, and that of a name with events.
+ */
 export function removeColdTask(state: FleetState, id: TaskId): void {
   const { tasks, backlogs, names, bytes } = state;
   const task = present(tasks.get(id), 'task ', id);
   assert(task.status === 'suspended', 'a task that is not suspended becomes a cold row');
-  const { type, options: { name } = {} } = task.spec;
   const reminders = backlogs.get(remindersKeyOf(state, id));
   bytes.kept -= taskBytes(task) + (reminders?.bytes ?? 0);
   if (reminders !== undefined) backlogs.delete(reminders.key);
-  if (name !== undefined) names.delete(nameKeyOf(type, name));
+  const name = nameRecordOf(state, task.spec);
+  if (name !== undefined && name.series === undefined) names.delete(name.key);
   removeKeyRecipient(state, id);
   releaseSegments(state, task);
   tasks.delete(id);
@@ -85,6 +95,6 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
   if (named === undefined) return;
   const { name, ...record } = named;
   const key = nameKeyOf(type, name);
-  assert(!names.has(key), 'a name is both in memory and in the archive');
-  names.set(key, { key, latest: id, next: null, ...record });
+  const kept = names.getOrInsert(key, { key, latest: id, next: null, ...record });
+  assert(kept.latest === id, 'the name of a cold task was given to another');
 }

@@ -6,15 +6,16 @@ import type { AgentId } from '../base/ids.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import { attemptKey, partsOfKey, type FleetState, type Member, type Task } from '../base/state.ts';
 import { groupOf, type Scoped } from './scopes.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** Stands for a task that was dropped in format 2. It counts only in `*`. */
 const unknownTask: Scoped = { type: '', requiredCapabilities: [] };
 
 /** The task of each of the member's lingering handlers. */
-export function lingeringTasksOf({ tasks, droppedHandlers }: FleetState, { lingering }: Member): Scoped[] {
+export function lingeringTasksOf(state: FleetState, { lingering }: Member): Scoped[] {
   return Array.from(
     lingering,
-    (key) => tasks.get(partsOfKey(key).id)?.spec ?? droppedHandlers.get(key) ?? unknownTask,
+    (key) => taskInMemory(state, partsOfKey(key).id)?.spec ?? state.droppedHandlers.get(key) ?? unknownTask,
   );
 }
 

@@ -78,6 +78,6 @@ export function decideLowering(context: DecisionContext, lowering: Lowering): Ve
 }
 
 /** Only a workflow replays what it has stored. */
-function isWorkflowRunAbove(task: Task, { version }: Lowering): boolean {
+export function isWorkflowRunAbove(task: Task, { version }: Pick<Lowering, 'version'>): boolean {
   return kindOf(task) === 'workflow' && task.durable !== undefined && ranVersion(task) > version;
 }

@@ -14,6 +14,7 @@ import { isOutdatedHook } from '../failure-hooks/outdated-hooks.ts';
 import { forgottenBy } from '../workflows/forgetting.ts';
 import { hasEffect } from '../workflows/step-kinds.ts';
 import { blameOf, descendantsOf, STEPS_LISTED, type AskAgain } from './retry-advice.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 /** How many cold tasks of each type a bulk retry reads for the names of their steps. */
 const COLD_SAMPLES = 3;
@@ -97,7 +98,7 @@ function failedHookOf(state: FleetState, task: Task): FailedHook | null {
   const root = ancestorsOf(state, task).at(-1) ?? task;
   const { spec, status } = root;
   if (spec.failure === undefined || status !== 'failed') return null;
-  const isOutdated = isOutdatedHook(root, state.tasks.head(spec.failure.id));
+  const isOutdated = isOutdatedHook(root, peekInMemory(state, spec.failure.id));
   return { type: spec.type, owner: spec.failure.id, isOutdated };
 }
 

@@ -5,14 +5,16 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { hasEffect, recordKinds } from '../workflows/step-kinds.ts';
 import { isOutdatedHook } from '../failure-hooks/outdated-hooks.ts';
+import { peekInMemory } from '../base/cold-tasks.ts';
 
 export function mayBeUndoneByHook({ dueHooks, openHooks }: FleetState, { spec, hasHookStep }: Task): boolean {
   return hasHookStep === true || dueHooks.has(spec.id) || openHooks.has(spec.id);
 }
 
 /** Call when the hook of this task has ended. */
-export function noteHookSteps({ tasks, format }: FleetState, hook: Task, id: TaskId): void {
-  const owner = format >= formatFor.hookSteps ? tasks.peek(id) : undefined;
+export function noteHookSteps(state: FleetState, hook: Task, id: TaskId): void {
+  const { tasks, format } = state;
+  const owner = format >= formatFor.hookSteps ? peekInMemory(state, id) : undefined;
   if (owner === undefined || owner.reduced !== undefined || isOutdatedHook(hook, owner)) return;
   if (hasBegunStep(hook)) present(tasks.get(id), 'task ', id).hasHookStep = true;
 }

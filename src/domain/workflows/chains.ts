@@ -28,7 +28,7 @@ export function keptOrLatest(state: ChainState, id: TaskId): Task | undefined {
 
 /** The id of `latestOf`, or the given one if there is no such task. */
 export function latestIdOf(state: ChainState, id: TaskId): TaskId {
-  return keptSuccessorOf(state, id) === undefined ? id : (peekLatestOf(state, id)?.spec.id ?? id);
+  return keptSuccessorOf(state, id) ?? id;
 }
 
 /** The id of the latest task of this one's chain, if that is another task and is kept. It decompresses nothing. */

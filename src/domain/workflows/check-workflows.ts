@@ -15,6 +15,7 @@ import {
 } from './workflow-state.ts';
 import { lacksItsName, nameRecordOf } from './names.ts';
 import { stopOf } from './stops.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 export function checkWorkflow(state: FleetState, task: Task, check: InvariantCheck): void {
   const { spec, status, durable } = task;
@@ -91,6 +92,7 @@ function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id, ticket = '
 export function checkReferences(state: FleetState, check: InvariantCheck): void {
   const { names, voteOwners, waking, orphans, tasks, proposals } = state;
   for (const { key, latest, next } of names.values()) {
+    if (next === null && isCold(state, latest)) continue;
     const holder = tasks.get(latest);
     check(holder !== undefined, `name ${key}: its task ${latest} does not exist`);
     check(

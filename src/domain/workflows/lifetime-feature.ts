@@ -13,6 +13,7 @@ import { hasFailedCleanup } from './failed-children.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
@@ -25,7 +26,10 @@ export const lifetimeFeature: Feature<'lifetime'> = {
   checkState: (state, check) => {
     for (const task of state.tasks.values()) checkTask(state, task, check);
     for (const { first, latest } of state.chains.values())
-      check(state.tasks.has(latest), `the latest successor ${latest} of task ${first} does not exist`);
+      check(
+        isCold(state, latest) || state.tasks.has(latest),
+        `the latest successor ${latest} of task ${first} does not exist`,
+      );
   },
   checkChanges: (state, check, { tasks }) => {
     for (const id of tasks) {

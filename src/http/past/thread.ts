@@ -88,6 +88,7 @@ if (parentPort !== null && isOurs(workerData)) {
     entry: remote('entry'),
     entries: remote('entries'),
     message: remote('message'),
+    coldRow: remote('coldRow'),
   };
   const calls = new PortCalls<PastSource>(parentPort, new Past({ source, fleet: workerData.fleet }));
 }

@@ -59,6 +59,7 @@ import { SampleWatch } from './watches/sample-watch.ts';
 import { VoterWatch } from './watches/voter-watch.ts';
 import { LateElectorates } from './watches/late-electorates.ts';
 import { lateRepeatLog } from './requests/late-repeats.ts';
+import type { VersionScan } from './archive/version-scan.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -86,6 +87,8 @@ export class Leader {
   readonly #mailboxWaits: MailboxWaits;
   readonly listIndex = new ListIndex(this);
   readonly deletionScans = new DeletionScans();
+  /** Of the lowerings that have not ended, by type and version. */
+  readonly versionScans = new Map<string, VersionScan>();
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
   #seeding: Seeding | undefined;

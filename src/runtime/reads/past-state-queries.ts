@@ -2,8 +2,14 @@
 import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from './queries.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
+import type { RunArchive } from '../values/kept-tasks.ts';
 
-export function pastStateQueries(state: FleetState, fleet: string, segments?: SegmentReader): Queries {
+export function pastStateQueries(
+  state: FleetState,
+  fleet: string,
+  segments?: SegmentReader,
+  archive?: RunArchive,
+): Queries {
   return new Queries({
     fleet,
     state: () => state,
@@ -16,6 +22,7 @@ export function pastStateQueries(state: FleetState, fleet: string, segments?: Se
     broker: () => null,
     fault: () => null,
     segments,
+    archive,
     isPast: true,
   });
 }

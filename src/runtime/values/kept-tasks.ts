@@ -3,7 +3,7 @@
  * again once the row has been read. So a query may have effects, such as opening a wait, provided that they follow its lookups.
  */
 import { answersToId, isInMemory, type Lookup } from '../../domain/archive/addresses.ts';
-import type { TaskRow } from '../../domain/archive/rows.ts';
+import type { TaskRow, ColdRow } from '../../domain/archive/rows.ts';
 import { errorOf, problem, type Problem } from '../../domain/base/errors.ts';
 import { parseTaskId, type TaskId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
@@ -95,11 +95,14 @@ export class KeptTasks {
 
   /** The reminders of a task that one of the lookups has found. */
   remindersOf(id: TaskId): readonly DelayedMessage[] | undefined {
-    const state = this.#state();
-    const row = isCold(state, id) ? this.row({ id }) : undefined;
-    return row?.kind === 'cold'
-      ? remindersOfRow(row)
-      : state.backlogs.get(remindersKeyOf(state, id))?.messages;
+    const [state, row] = [this.#state(), this.coldRow(id)];
+    return row === null ? state.backlogs.get(remindersKeyOf(state, id))?.messages : remindersOfRow(row);
+  }
+
+  /** Null unless the task is cold. */
+  coldRow(id: string): ColdRow | null {
+    const row = isCold(this.#state(), id) ? this.row({ id }) : undefined;
+    return row?.kind === 'cold' ? row : null;
   }
 
   row(lookup: RunLookup): TaskRow | undefined {

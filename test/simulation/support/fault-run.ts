@@ -19,7 +19,7 @@ import { keepScheduling } from './schedule-workload.ts';
 import { InvariantChecker, type EntrySink } from './invariant-checker.ts';
 import { Workflows } from './workflow-workload.ts';
 import { handlerOn, keepAsking, type Workload } from './workload.ts';
-import { eager, isEagerSeed } from '../../archive/support/eager.ts';
+import { eager, eagerlyCold, isEagerSeed } from '../../archive/support/eager.ts';
 import { orderHandlers } from '../../archive/support/repeated-orders.ts';
 import { keepOrdering } from './order-workload.ts';
 import { wastedSlots } from './wasted-slot-check.ts';
@@ -66,6 +66,7 @@ const LATE_FAULTS_MS = 10_000;
 /** Runs and keys outlast the whole seed, so that every repeat must find them. The short grace lets compaction purge old blocks. */
 const eagerSettings = {
   ...eager,
+  ...eagerlyCold,
   endedRunsMax: 100_000,
   endedRunsMs: 3_600_000,
   idempotencyWindowMs: 3_600_000,
@@ -261,11 +262,12 @@ function missing(
   checker: InvariantChecker,
   workloads: readonly Workload[],
 ): string | null {
-  const { tasks, proposals } = checker.state;
+  const { tasks, coldTasks, proposals } = checker.state;
   if (fleet.leaders().length !== 1) return `${fleet.leaders().length} leaders`;
   const open = [...tasks.values()].filter((task) => !isEnded(task));
   if (open.length > 0)
     return `${open.length} tasks, the first ${open[0]?.spec.id ?? ''} is ${open[0]?.status ?? ''}`;
+  if (coldTasks > 0) return `${coldTasks} cold tasks`;
   const undecided = [...proposals.values()].filter(({ status }) => status === 'open');
   if (undecided.length > 0) return `${undecided.length} open proposals`;
   const asked = workloads.reduce((sum, { pending }) => sum + pending, 0);

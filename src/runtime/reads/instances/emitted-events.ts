@@ -6,6 +6,7 @@ import { nextKept } from '../../../domain/values/logs.ts';
 import { eventIdOf, type EventPosition } from '../../../lib/event-ids.ts';
 import type { EventBatch } from '../../../wire/messages/instances.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 export interface EventsQuery {
   /** `nameKeyOf` the actor. */
@@ -82,13 +83,13 @@ function startOf(
 }
 
 function* keptEvents(
-  { tasks }: FleetState,
+  state: FleetState,
   series: Series | undefined,
   from: number,
   cold: ColdReader,
 ): Iterable<{ readonly number: number; readonly text: string }> {
   for (const id of series?.emitters ?? []) {
-    const task = tasks.get(id);
+    const task = isCold(state, id) ? cold.kept.exact(id) : state.tasks.get(id);
     if (task !== undefined) yield* cold.log(task, 'events', nextKept(task, 'events', from), COUNT_MAX);
   }
 }

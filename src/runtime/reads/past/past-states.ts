@@ -20,6 +20,7 @@ import {
   type Sequences,
 } from './source.ts';
 import type { SegmentReader } from '../../values/segment-reader.ts';
+import { pastRows } from './past-rows.ts';
 
 /** The fleet's state after an entry. */
 export interface PastState {
@@ -138,7 +139,10 @@ export class PastStates {
   }
 
   #pastStateOf(state: FleetState): PastState {
-    return { state, queries: pastStateQueries(state, this.#fleet, this.#segments) };
+    return {
+      state,
+      queries: pastStateQueries(state, this.#fleet, this.#segments, pastRows(state, this.#source)),
+    };
   }
 
   /** Stores the state as the most recently used. */

@@ -10,6 +10,7 @@ import { Abandoned, answerTo } from '../../../coroutine.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
 import type { Flaw } from '../../values/records.ts';
 import { SegmentReader, type FlawHandler } from '../../values/segment-reader.ts';
+import type { ColdRow } from '../../../domain/archive/rows.ts';
 
 /** Where a ledger begins and ends. */
 export interface Ends {
@@ -37,6 +38,8 @@ export interface PastSource {
   entries(range: Sequences): Promise<readonly Uint8Array[] | null>;
   /** A message of the value stream with this id, or null if it is not kept. Default: none is. */
   message?(stream: string, sequence: number): Promise<Uint8Array | null>;
+  /** The present row of this task, or null if it is not cold. */
+  coldRow?(id: string): Promise<ColdRow | null>;
 }
 
 /** A past state refers to messages that have been purged since, so a reader is not told to try again. */

@@ -1,0 +1,210 @@
+/** Idle tasks as rows of the archive: what stays true of them, and what keeps them in memory. */
+import { afterEach, expect, test, vi } from 'vitest';
+import { charts } from '../../actors/table.ts';
+import { ColdLookup, isCold } from '../../src/domain/base/cold-tasks.ts';
+import { usedTasksOf } from '../../src/domain/capacity/capacity.ts';
+import { apply } from '../../src/domain/fleet/apply.ts';
+import { defineWorkflow } from '../../src/index.ts';
+import { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
+import { copyOf } from '../../src/runtime/reads/past/copies.ts';
+import { Past } from '../../src/runtime/reads/past/past.ts';
+import { paperLedger } from '../unit/support/memory-ledger.ts';
+import { account, accountWith, coldFleet, HOUR, inbox, snapshots } from './support/cold-fleet.ts';
+import { eager, eagerlyCold } from './support/eager.ts';
+import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
+import { answerTo } from '../../src/coroutine.ts';
+
+afterEach(() => vi.restoreAllMocks());
+
+const codeOf = (promise) => promise.catch(({ code }) => code);
+const applied = (state, event) => apply(copyOf(state), event, { ...state.leader, ...state }, charts);
+
+test('a cold actor leaves nothing in the state, is read in place, and comes back for a call', async () => {
+  const { fleet, state, coldAccount, cooled, recalls } = await coldFleet();
+  const { actor, id } = await coldAccount('alice');
+  await actor.call('remind', { delayMs: HOUR });
+  await cooled(id);
+  expect([state.tasks.size, state.names.size, state.backlogs.size, state.packs.size]).toEqual([0, 0, 0, 0]);
+  const before = recalls().length;
+  expect(await actor.state()).toEqual({ balance: 5 });
+  expect(await fleet.task(id)).toMatchObject({ status: 'suspended' });
+  expect(await fleet.explain(id)).toMatchObject({ status: 'suspended' });
+  expect(await fleet.reminders(id)).toMatchObject({ total: 1 });
+  expect((await fleet.status()).tasks).toMatchObject({ byStatus: { suspended: 1 }, byType: { account: 1 } });
+  expect(recalls()).toHaveLength(before);
+  expect(await actor.call('deposit', 2)).toBe(7);
+});
+
+test('the lookup of a cold task throws in apply, and refuses a request that has not declared it', async () => {
+  const { fleet, state, errors, cooled } = await coldFleet();
+  const { id } = await fleet.submit({ type: 'inbox', payload: 0 });
+  await cooled(id);
+  expect(state.tasks.get(id)).toBeUndefined();
+  expect(() => applied(state, { type: 'task.woken', id, cause: 'time' })).toThrow(ColdLookup);
+  vi.spyOn(RequestQueue.prototype, 'declare').mockImplementation(() => undefined);
+  await fleet.cancel(id);
+  expect(errors.splice(0)).toEqual([expect.stringContaining('while it is in the archive')]);
+  expect(await fleet.task(id)).toMatchObject({ status: 'cancelled' });
+});
+
+test('while its block or the directory cannot be read, a call waits and creates no second actor', async () => {
+  const { fleet, ledger, pass, events, coldAccount, restartUnread } = await coldFleet({
+    settings: snapshots,
+  });
+  const { actor } = await coldAccount('alice');
+  await restartUnread();
+  const calls = Promise.all([actor.call('deposit'), fleet.actor(account, 'bob').call('deposit')]);
+  await pass(3_000);
+  expect(events('task.submitted')).toHaveLength(1);
+  ledger.recoverReads();
+  await pass(5_000);
+  expect(await calls).toEqual([6, 1]);
+});
+
+test('an incomplete directory proves no name absent, even to a request that has not declared it', async () => {
+  const { fleet, ledger, pass, events, errors, cooled, restartUnread } = await coldFleet({
+    settings: snapshots,
+  });
+  const task = { type: 'inbox', payload: 0, name: 'one' };
+  const { id } = await fleet.submit(task);
+  await cooled(id);
+  await restartUnread();
+  const decide = Reflect.get(RequestQueue.prototype, 'decide');
+  vi.spyOn(RequestQueue.prototype, 'declare').mockImplementation(() => undefined);
+  vi.spyOn(RequestQueue.prototype, 'decide').mockImplementation(function (message, request) {
+    decide.call(this, message, { ...request, addresses: undefined });
+  });
+  const again = fleet.submit(task);
+  await pass(3_000);
+  ledger.recoverReads();
+  await pass(5_000);
+  expect([(await again).id, events('task.submitted').length]).toEqual([id, 1]);
+  expect(errors.splice(0)).not.toEqual([]);
+});
+
+test.each([
+  ['in memory', eagerlyCold],
+  ['archived', { ...eagerlyCold, ...eager }],
+])('keys that are %s outlast their window while their task is cold', async (_, mode) => {
+  const settings = { idempotencyWindowMs: 5_000 };
+  const { fleet, state, pass, coldAccount, cooled } = await coldFleet({ mode, settings });
+  const { actor, id } = await coldAccount('alice');
+  const deposit = () => actor.call('deposit', 1, { idempotencyKey: 'deposit' });
+  const submit = async () => (await fleet.submit({ type: 'inbox', payload: 1, idempotencyKey: 'inbox' })).id;
+  const [balance, submitted] = [await deposit(), await submit()];
+  await cooled(id, submitted);
+  await pass(30_000);
+  await fleet.pause('type:other');
+  expect(state.keyRecipients.size).toBe(0);
+  expect([await deposit(), await submit(), await actor.state()]).toEqual([balance, submitted, { balance }]);
+});
+
+test('reminders, timers and expiries of cold tasks fire on time, also under a new leader', async () => {
+  const nap = defineWorkflow('nap').handle((_, { sleep }) => sleep('nap', 40_000));
+  const stage = await coldFleet({ machines: [account.handle(), inbox, nap] });
+  const { fleet, pass, cooled, entries, coldAccount, restart } = stage;
+  const accounts = [await coldAccount('alice'), await coldAccount('bob')];
+  const start = stage.state.at;
+  await Promise.all(accounts.map(({ actor }, i) => actor.call('remind', { delayMs: 20_000 + i * 10_000 })));
+  const napping = await fleet.submit({ type: 'nap' });
+  const expiring = await fleet.submit({ type: 'inbox', payload: 0, expiresMs: 50_000 });
+  await cooled(...accounts.map(({ id }) => id), napping.id, expiring.id);
+  await restart();
+  await pass(60_000);
+  const firedAt = (type) =>
+    entries.filter(({ events }) => events.some((each) => each.type === type)).map(({ at }) => at);
+  const times = ['message.released', 'task.completed', 'task.failed'].flatMap(firedAt);
+  expect(times.map((at) => Math.floor((at - start) / 2_000) * 2)).toEqual([20, 30, 40, 50]);
+  expect(await accounts[1].actor.state()).toEqual({ balance: 6 });
+});
+
+test('no deletion, age or eviction selects a cold task', async () => {
+  const settings = { endedRunsMs: 2_000, endedRunsMax: 1 };
+  const { fleet, state, pass, coldAccount } = await coldFleet({ settings });
+  const { actor, id } = await coldAccount('alice');
+  expect((await fleet.deleteMany({ type: 'account' })).count).toBe(0);
+  await pass(30_000);
+  const blocks = [...state.blocks.keys()].map((block) => ({ id: block }));
+  expect(() => applied(state, { type: 'archive.dropped', blocks })).toThrow('a cold task is dropped');
+  expect(await codeOf(fleet.delete(id))).toBe('CONFLICT');
+  expect(await actor.call('deposit')).toBe(6);
+});
+
+test('a reminder that is set while the row is written is not lost', async () => {
+  const { fleet, world, pass, cooled, coldAccount } = await coldFleet();
+  const { actor, id } = await coldAccount('alice');
+  await actor.call('deposit');
+  const write = Reflect.get(ArchiveStore.prototype, 'write');
+  vi.spyOn(ArchiveStore.prototype, 'write').mockImplementationOnce(function* (...written) {
+    void actor.send('deposit', 10, { delayMs: 20_000 });
+    yield* answerTo((done) => world.after(500, done));
+    yield* write.apply(this, written);
+  });
+  await cooled(id);
+  await pass(30_000);
+  expect(await fleet.actor(account, 'alice').state()).toEqual({ balance: 16 });
+});
+
+test('any id of a chain reaches its cold task, also after the earlier tasks are dropped', async () => {
+  const { fleet, state, pass, cooled } = await coldFleet({ settings: { endedRunsMs: 5_000 } });
+  const task = await fleet.submit({ type: 'inbox', payload: 2 });
+  await cooled(task.id);
+  await pass(30_000);
+  expect(state.tasks.size).toBe(0);
+  await fleet.send(task.id, 'hello');
+  expect(await task.result()).toBe('hello');
+});
+
+test('a listener gets the events that a cold actor has emitted, and its later ones', async () => {
+  const { state, pass, coldAccount, cooled } = await coldFleet();
+  const { actor, id } = await coldAccount('alice');
+  const [first, all] = [[], []];
+  const stop = actor.on((_, eventId) => first.push(eventId));
+  await pass(1_000);
+  for (const method of ['announce', 'deposit', 'announce']) await actor.call(method);
+  await cooled(id);
+  stop();
+  const stopAgain = actor.on((event) => all.push(event), { after: first[0] });
+  await pass(1_000);
+  expect([all, isCold(state, id)]).toEqual([[6], true]);
+  stopAgain();
+});
+
+test('a lowering counts and reaches cold tasks', async () => {
+  const { fleet, state, cooled, coldAccount, restart, recalls } = await coldFleet();
+  const old = await coldAccount('old');
+  await restart({ tasks: [accountWith({ version: 2, migrate: (stored) => stored }).handle()] });
+  const newer = [await coldAccount('one'), await coldAccount('two')];
+  await restart();
+  expect(await fleet.lowerVersion('account', 1, { dryRun: true })).toEqual({ count: 2 });
+  expect(recalls()).toEqual([]);
+  expect(await fleet.lowerVersion('account', 1)).toEqual({ count: 2 });
+  expect(isCold(state, old.id)).toBe(true);
+  await cooled(...newer.map(({ id }) => id));
+  expect(await fleet.lowerVersion('account', 1, { dryRun: true })).toEqual({ count: 0 });
+});
+
+test('a past state shows a cold task as it was, from its next recall or its present row', async () => {
+  const { state, entries, coldAccount, cooled, recalls } = await coldFleet();
+  const { actor, id } = await coldAccount('alice');
+  const moments = [state.sequence];
+  await actor.call('deposit');
+  await cooled(id);
+  moments.push(state.sequence);
+  const until = [...entries];
+  await actor.call('deposit');
+  const source = { ...paperLedger(until), coldRow: async () => recalls().at(-1).row };
+  const past = new Past({ source, fleet: 'default' });
+  const attempts = [];
+  for (const at of moments) attempts.push((await past.look({ at }, 'task', id)).answer.attempts.length);
+  expect(attempts).toEqual([1, 2]);
+});
+
+test('twenty cold tasks count as one against tasksMax', async () => {
+  const { fleet, state, pass } = await coldFleet({ settings: { tasksMax: 30, endedTasksMax: 5 } });
+  for (let wave = 0; wave < 5; wave += 1) {
+    await fleet.submitMany(Array.from({ length: 20 }, () => ({ type: 'inbox', payload: 0 })));
+    await pass(3_000);
+  }
+  expect([state.coldTasks, usedTasksOf(state)]).toEqual([100, 5]);
+});

@@ -1,0 +1,70 @@
+/** The invariants of cold rows, which docs/internals/design/archive.md lists. */
+import { of, type Mutant } from './mutant.ts';
+
+const cold = (name: string): Mutant['tests'] => of('archive/cold-rows', name);
+
+export const coldRows: readonly Mutant[] = [
+  {
+    breaks: 'a row replaces a task that has changed since it was written',
+    file: 'src/runtime/leader/archive/cold-row-writer.ts',
+    find: ' && areAlike(rowOfColdTask(state, task), before)',
+    replace: '',
+    tests: cold('a reminder that is set while the row is written is not lost'),
+  },
+  {
+    breaks: 'a recalled task stays cold as well',
+    file: 'src/domain/fleet/cold-rows.ts',
+    find: '  setCold(state, id, false);\n',
+    replace: '',
+    tests: cold('a cold actor leaves nothing in the state, is read in place, and comes back for a call'),
+  },
+  {
+    breaks: 'a decision takes a cold task for absent',
+    file: 'src/domain/base/cold-tasks.ts',
+    find: 'guarded !== null && isCold(guarded, id)',
+    replace: 'guarded !== null && isCold(guarded, "")',
+    tests: cold('the lookup of a cold task throws in apply, and refuses a request that has not declared it'),
+  },
+  {
+    breaks: 'the name of a cold task is absent while the directory loads',
+    file: 'src/domain/archive/addresses.ts',
+    find: "return kind !== 'key' && address",
+    replace: "return kind === 'run' && address",
+    tests: cold('while its block or the directory cannot be read, a call waits and creates no second actor'),
+  },
+  {
+    breaks: 'an undeclared name is absent while the directory loads',
+    file: 'src/runtime/leader/gate/lookup-check.ts',
+    find: 'mayBeCold || ',
+    replace: '',
+    tests: cold('an incomplete directory proves no name absent, even to a request that has not declared it'),
+  },
+  {
+    breaks: 'a cold task can be dropped',
+    file: 'src/domain/archive/blocks.ts',
+    find: "  assert(block.kind !== 'cold', 'a cold task is dropped');\n",
+    replace: '',
+    tests: cold('no deletion, age or eviction selects a cold task'),
+  },
+  {
+    breaks: 'the timer of a block is later than that of a row',
+    file: 'src/domain/archive/blocks.ts',
+    find: 'Math.min(...times)',
+    replace: 'Math.max(...times)',
+    tests: cold('reminders, timers and expiries of cold tasks fire on time, also under a new leader'),
+  },
+  {
+    breaks: 'the key of a call expires while its actor is cold',
+    file: 'src/domain/keys/key-lifetimes.ts',
+    find: '  if (isCold(state, id)) return true;\n  const task',
+    replace: '  if (isCold(state, id)) return false;\n  const task',
+    tests: cold('keys that are %s outlast their window while their task is cold'),
+  },
+  {
+    breaks: 'the key of a submit expires while its task is cold',
+    file: 'src/domain/keys/key-recipients.ts',
+    find: "if (isCold(state, id)) return 'open';",
+    replace: "if (isCold(state, id)) return 'ended';",
+    tests: cold('keys that are %s outlast their window while their task is cold'),
+  },
+];
