@@ -36,16 +36,14 @@ const lamp = defineMachine(
 );
 
 export function idleHandlersWith(effects) {
-  const wait = defineWorkflow<string, unknown>('wait').handle(
-    async ({ payload }, { step, call, receive, continueAsNew }) => {
-      await step('begin', ({ key }) => void effects.set(key, `began ${payload}`));
-      if (payload === 'parent') await call('child', { type: 'wait', payload: 'short' });
-      const timeoutMs = payload === 'short' ? turns(1) : turns(9);
-      const word = await receive('word', { timeoutMs }).catch(() => 'none');
-      await step('end', ({ key }) => void effects.set(key, `ended ${payload}`));
-      return payload === 'continues' ? continueAsNew('plain') : word;
-    },
-  );
+  const wait = defineWorkflow('wait').handle(async ({ payload }, { step, call, receive, continueAsNew }) => {
+    await step('begin', ({ key }) => void effects.set(key, `began ${String(payload)}`));
+    if (payload === 'parent') await call('child', { type: 'wait', payload: 'short' });
+    const timeoutMs = payload === 'short' ? turns(1) : turns(9);
+    const word = await receive('word', { timeoutMs }).catch(() => 'none');
+    await step('end', ({ key }) => void effects.set(key, `ended ${String(payload)}`));
+    return payload === 'continues' ? continueAsNew('plain') : word;
+  });
   const account = accountWith(effects);
   const caller = defineWorkflow('caller').handle(({ payload }, { actor }) =>
     actor(account, payload).call('add'),
