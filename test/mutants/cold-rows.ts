@@ -40,6 +40,20 @@ export const coldRows: readonly Mutant[] = [
     tests: cold('an incomplete directory proves no name absent, even to a request that has not declared it'),
   },
   {
+    breaks: 'a parent becomes a row while its child is in memory',
+    file: 'src/domain/fleet/cold-obstacles.ts',
+    find: ' || !isCold(state, id)',
+    replace: '',
+    tests: of('archive/cold-families', 'a parent stays in memory while one of its children does'),
+  },
+  {
+    breaks: 'a cold child is not cancelled with its parent',
+    file: 'src/domain/workflows/apply-workflow.ts',
+    find: ' || isCold(state, child.id)',
+    replace: '',
+    tests: of('archive/cold-families', 'a cold orphan is cancelled once its block can be read'),
+  },
+  {
     breaks: 'a cold task can be dropped',
     file: 'src/domain/archive/blocks.ts',
     find: "  assert(block.kind !== 'cold', 'a cold task is dropped');\n",

@@ -39,6 +39,8 @@ export interface ColdRow extends RowFields {
   readonly dueAt?: number;
   /** Only if it has a name: the rest of the name's record. */
   readonly named?: { readonly name: string } & Pick<NameRecord, 'burstAt' | 'wasUsed'>;
+  /** It is recalled only after this task. */
+  readonly parent?: TaskId;
   /** Only if it continues a chain: the id of the chain's first task. */
   readonly first?: TaskId;
   /** Only if it or one of its reminders needs a version above the first: the highest. */

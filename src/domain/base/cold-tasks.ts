@@ -55,7 +55,7 @@ function bitOf(chain: number): number {
   return 1 << (chain % WORD_BITS);
 }
 
-/** For a caller to which a cold task and a dropped one are the same. A cold task has no open attempt, and lists no child or request. */
+/** For a caller to which a cold task and a dropped one are the same. A cold task has no open attempt or request, and no child in memory. */
 export function taskInMemory<Task>(
   state: ColdChains & { readonly tasks: Tasks<Task> },
   id: TaskId,

@@ -18,6 +18,8 @@ import { refusedMessagesOf } from '../workflows/kept-messages.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { stopOf } from '../workflows/stops.ts';
 import { refusedMessageTypeOf } from '../base/refused-message.ts';
+import { isCold, peekInMemory } from '../base/cold-tasks.ts';
+import { ACTOR_SUFFIX } from '../base/actor-tasks.ts';
 
 /** The size of the row is judged when it is made, and its timer by the leader. */
 export function mayBeColdRow(state: FleetState, task: Task): boolean {
@@ -41,7 +43,7 @@ function isIdle(state: FleetState, task: Task): boolean {
 function isNeeded(state: FleetState, task: Task): boolean {
   const { id } = task.spec;
   return (
-    hasRelatives(state, task) ||
+    hasNeededRelatives(state, task) ||
     backlogAt(state, { id }) !== undefined ||
     (requestsTo(state, id)?.size ?? 0) > 0 ||
     state.orphans.has(id) ||
@@ -52,18 +54,33 @@ function isNeeded(state: FleetState, task: Task): boolean {
   );
 }
 
-/** A cancellation looks below the children that have failed. */
-function hasRelatives(state: FleetState, task: Task): boolean {
+/** A parent follows its children, once all of them are rows. A cancellation looks below the children that have failed. */
+function hasNeededRelatives(state: FleetState, task: Task): boolean {
   const { spec, durable, hookedFailures } = task;
   const name = nameRecordOf(state, spec);
   return (
-    (spec.parent ?? spec.tick ?? spec.source ?? spec.failure ?? spec.refused) !== undefined ||
+    (spec.tick ?? spec.source ?? spec.failure ?? spec.refused) !== undefined ||
     (hookedFailures ?? task.daemon) !== undefined ||
-    (durable?.children.size ?? 0) > 0 ||
+    !mayLeaveParent(state, task) ||
+    durable?.children
+      .values()
+      .some(({ kind, id, status }) => kind !== 'child' || status !== 'open' || !isCold(state, id)) === true ||
     durable?.past.some(({ status }) => status === 'failed') === true ||
     (spec.options?.name !== undefined && (name?.latest !== spec.id || name.next !== null)) ||
     gatesOf(task).length > 0 ||
     mayHaveRefusedMessages(state, task)
+  );
+}
+
+/** An instance looks at the tasks of its actors without a request. */
+function mayLeaveParent(state: FleetState, { spec: { id, type, parent } }: Task): boolean {
+  if (parent === undefined) return true;
+  const listed = peekInMemory(state, parent.id)?.durable?.children.get(parent.key);
+  return (
+    listed?.id === id &&
+    listed.status === 'open' &&
+    parent.actor === undefined &&
+    !type.endsWith(ACTOR_SUFFIX)
   );
 }
 

@@ -1,7 +1,7 @@
 /** An idle task as a row of the archive, and its way back into the state. */
 import { assert, present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
-import type { ColdRow } from '../archive/rows.ts';
+import type { ColdRow, ArchiveRow } from '../archive/rows.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { isCold, setCold } from '../base/cold-tasks.ts';
 import { given } from '../base/fields.ts';
@@ -36,12 +36,20 @@ export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
     ...given({
       dueAt: dueAt === Infinity ? undefined : dueAt,
       named: name === undefined ? undefined : { name, burstAt, ...given({ wasUsed }) },
+      parent: task.spec.parent?.id,
       first: first === id ? undefined : first,
       version: version > FIRST_VERSION ? version : undefined,
       reminders,
       keyWindowMs: keyWindowOf(state, id),
     }),
   };
+}
+
+/** A task in memory has its parent in memory, so that `apply` can tell the parent of its end. */
+export function coldParentOf(state: FleetState, row: ArchiveRow): TaskId | undefined {
+  return row.kind === 'cold' && row.parent !== undefined && isCold(state, row.parent)
+    ? row.parent
+    : undefined;
 }
 
 export function remindersOfRow({ reminders }: ColdRow): readonly DelayedMessage[] | undefined {
@@ -78,6 +86,7 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
   const reminders = remindersOfRow(row);
   const { tasks, backlogs, names, bytes } = state;
   assert(isCold(state, id), 'a recalled task was not cold');
+  assert(coldParentOf(state, row) === undefined, 'a task is recalled before its parent');
   setCold(state, id, false);
   const task = taskOfRow(row);
   tasks.set(id, task);

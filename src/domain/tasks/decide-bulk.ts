@@ -18,7 +18,7 @@ import { keptSuccessorOf } from '../workflows/chains.ts';
 import { messagesToPassOn } from '../workflows/workflow-state.ts';
 import { remindersKeyOf } from './reminders.ts';
 import { owesCleanup } from './cleanup-terms.ts';
-import { refusalOfChoice, type CleanupChoice } from './held-cancellations.ts';
+import { refusalOfChoice, refusalOfColdDescendants, type CleanupChoice } from './held-cancellations.ts';
 import { isSkippedAfterHook, type DespiteHook } from './hook-retries.ts';
 import { requestLike } from '../votes/ask-again.ts';
 import { limitOfOpenVotes } from '../votes/open-votes.ts';
@@ -150,7 +150,9 @@ export function decideBulk(
     if (refusal !== null) return refusal;
   } else if (change === 'cancel') {
     const found = tasks.values().map((id) => present(context.state.tasks.peek(id), 'task ', id));
-    const refusal = refusalOfChoice(context.state, found, { force, cleanup });
+    const refusal =
+      refusalOfChoice(context.state, found, { force, cleanup }) ??
+      refusalOfColdDescendants(context, tasks, { force });
     if (refusal !== null) return refusal;
     for (const id of tasks) decideCancel(context, id, { force, cleanup });
   }

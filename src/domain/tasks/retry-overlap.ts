@@ -9,6 +9,7 @@ import { childrenOf } from '../workflows/descendants.ts';
 import { mayBeRunning } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey } from '../workflows/forgetting.ts';
 import type { Child } from '../workflows/workflow-state.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 const TASKS_NAMED = 5;
 
@@ -20,7 +21,7 @@ export function overlapWarningsOf(state: FleetState, task: Task, discards: Disca
   const children = childrenOf(task).filter(
     ({ key }) => discards.fresh === true || isForgottenKey(key, forgotten, saved),
   );
-  const names = slowToStop(state, children).map(({ spec }) => `${spec.type} ${spec.id}`);
+  const names = slowToStop(state, children).map(({ type, id }) => `${type} ${id}`);
   if (names.length === 0) return [];
   return [
     `task ${task.spec.id} runs again without waiting for earlier descendants, whose work or cleanup may undo what it repeats: ${namesAndRest(names, names.length, TASKS_NAMED)}; to avoid that, cancel them and let them end before a retry`,
@@ -28,13 +29,15 @@ export function overlapWarningsOf(state: FleetState, task: Task, discards: Disca
 }
 
 /** The open tasks in these subtrees that a cancellation does not end at once. A task may end before its children have. */
-function slowToStop(state: FleetState, children: readonly Child[]): Task[] {
-  return children.flatMap(({ kind, id, status }) => {
+function slowToStop(state: FleetState, children: readonly Child[]): Pick<Child, 'type' | 'id'>[] {
+  return children.flatMap(({ kind, id, type, status }) => {
+    // Only its row says whether it has a cleanup.
+    if (kind === 'child' && isCold(state, id)) return [{ type, id }];
     // Completed children are left out, since a wide tree would have to be decompressed task by task.
     const task = kind === 'child' && status !== 'completed' ? latestOf(state, id as TaskId) : undefined;
     if (task === undefined) return [];
     const below = slowToStop(state, childrenOf(task));
     const isSlow = !isEnded(task) && (cleanupTermsOf(state, task) !== null || mayBeRunning(task));
-    return isSlow ? [task, ...below] : below;
+    return isSlow ? [task.spec, ...below] : below;
   });
 }

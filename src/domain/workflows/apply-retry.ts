@@ -78,7 +78,7 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
     if (!isForgotten(child.key)) continue;
     giveUp(state, durable, child);
     // What a failed child left running would run beside its replacement.
-    const ended = state.tasks.get(child.id as TaskId);
+    const ended = taskInMemory(state, child.id as TaskId);
     if (ended?.status === 'failed' && state.format >= introducedIn.repairs) abandonDescendants(state, ended);
   }
   for (const message of mailbox.values())

@@ -64,7 +64,7 @@ import { copiedFields } from '../base/message-fields.ts';
 import { countUndos } from './undos.ts';
 import { senderAfter } from './last-sender.ts';
 import { forgetUsedTries } from './used-tries.ts';
-import { taskInMemory } from '../base/cold-tasks.ts';
+import { taskInMemory, isCold } from '../base/cold-tasks.ts';
 
 /** A run whose step keeps failing keeps less of its history, so that 100,000 such runs fit into the default memory. */
 const IN_OUTAGE = { fromAttempt: 4, attemptsKept: 2, errorsKept: 3 };
@@ -370,9 +370,13 @@ export function giveUp(state: FleetState, durable: WorkflowState, child: Child):
     removeRequest(state, present(state.openRequests.byTicket.get(child.ticket), 'request ', child.key));
     return;
   }
-  const task = state.tasks.get(child.id as TaskId);
+  const task = taskInMemory(state, child.id as TaskId);
   // An awaited child stays open after its end, until its descendants have ended too.
-  if (task === undefined ? child.kind === 'vote' : !isStopping(task) && !isEnded(task))
+  if (
+    task === undefined
+      ? child.kind === 'vote' || isCold(state, child.id)
+      : !isStopping(task) && !isEnded(task)
+  )
     state.orphans.add(child.id);
 }
 

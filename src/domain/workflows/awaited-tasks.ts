@@ -3,6 +3,7 @@ import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { latestOf } from './chains.ts';
 import type { Child } from './workflow-state.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** The open children, requests and votes that would wake the task. */
 export function awaitedChildren({ status, durable }: Task): Child[] {
@@ -10,9 +11,9 @@ export function awaitedChildren({ status, durable }: Task): Child[] {
   return [...durable.children.values()].filter((child) => child.status === 'open');
 }
 
-/** The open task that this child is, or that has this request. */
+/** The open task that this child is, or that has this request. A cold child is left out: it only waits for a message or a time. */
 export function awaitedTaskOf(state: FleetState, { kind, id, ticket = '' }: Child): Task | undefined {
-  if (kind === 'vote') return undefined;
+  if (kind === 'vote' || (kind === 'child' && isCold(state, id))) return undefined;
   // An unread request goes on to the next task of its recipient's name.
   const task = latestOf(state, state.openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
   // A listener runs for as long as its state lasts, and nobody waits for its end.

@@ -8,6 +8,7 @@
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { OUTCOME } from '../answers/answers-model.ts';
+import { taskInMemory } from '../base/cold-tasks.ts';
 
 /** How many tasks the text of a cycle names. */
 const NAMED_MAX = 10;
@@ -41,11 +42,11 @@ export function cycleThrough(
   return null;
 }
 
-function* awaitedBy({ tasks, openRequests }: FleetState, { durable }: Task): Iterable<Task> {
+function* awaitedBy(state: FleetState, { durable }: Task): Iterable<Task> {
   for (const { kind, id, status, ticket = '' } of durable?.children.values() ?? []) {
     if (status !== 'open' || kind === 'vote') continue;
-    const request = openRequests.byTicket.get(ticket);
-    const task = tasks.get(request?.id ?? (id as TaskId));
+    const request = state.openRequests.byTicket.get(ticket);
+    const task = taskInMemory(state, request?.id ?? (id as TaskId));
     if (task !== undefined && (kind === 'child' || request?.number === OUTCOME || isInCall(task))) yield task;
   }
 }

@@ -83,7 +83,7 @@ function usesText(large: WorkflowState['large']): string {
 function isOpenChildOf(state: FleetState, { spec }: Task, { kind, id, ticket = '' }: Child): boolean {
   if (kind === 'request') return state.openRequests.byTicket.get(ticket)?.caller?.id === spec.id;
   if (kind === 'vote') return state.voteOwners.get(id as ProposalId)?.task === spec.id;
-  if (stopOf(state, id as TaskId)?.parent?.id === spec.id) return true;
+  if (isCold(state, id) || stopOf(state, id as TaskId)?.parent?.id === spec.id) return true;
   const child = state.tasks.get(id as TaskId);
   return child?.spec.parent?.id === spec.id && !isEnded(child);
 }
@@ -107,7 +107,9 @@ export function checkReferences(state: FleetState, check: InvariantCheck): void 
   for (const id of orphans) {
     const task = tasks.get(id as TaskId);
     const isOpen =
-      task === undefined ? voteOwners.has(id as ProposalId) : !isEnded(task) && !isStopping(task);
+      task === undefined
+        ? voteOwners.has(id as ProposalId) || isCold(state, id)
+        : !isEnded(task) && !isStopping(task);
     check(isOpen, `${id} is to be cancelled, but is not open`);
   }
 }

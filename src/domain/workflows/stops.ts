@@ -18,6 +18,7 @@ import { isAwaitedBy, isStopping, type Child } from './workflow-state.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import { CANCEL_GRACE_MS } from '../base/workflow-bounds.ts';
 import { hasFailedCleanup } from './failed-children.ts';
+import { isCold } from '../base/cold-tasks.ts';
 
 /** A handler without a cleanup may ignore its signal. It is waited for as long as its ancestor's `cleanupMs`, and at least this long after its grace. */
 const ABORT_WAIT_MS_MIN = 10_000;
@@ -59,7 +60,7 @@ export function awaitChild(state: FleetState, parent: Task, child: Pick<Child, '
   const until = Math.max(above.until, state.at + waitMs);
   keep(state, { ...above, below: above.below + 1 });
   keep(state, { id, below: own?.below ?? 0, until, parent: { id: parent.spec.id, key: child.key } });
-  if (!isStopping(present(state.tasks.get(id), 'child ', id))) state.orphans.add(id);
+  if (isCold(state, id) || !isStopping(present(state.tasks.get(id), 'child ', id))) state.orphans.add(id);
   if (above.below === 0) countCleanupFrom(state, parent, null);
 }
 
@@ -119,7 +120,10 @@ export const stopsFeature: Feature<'stops'> = {
       if (parent !== undefined) counts.set(chainOf(parent.id), (counts.get(chainOf(parent.id)) ?? 0) + 1);
     for (const [chain, { id, below }] of state.stops) {
       check(below === (counts.get(chain) ?? 0), `the cancelled tasks below task ${id} are miscounted`);
-      check(below > 0 || latestOf(state, id)?.endedAt === null, `task ${id} has ended, and is still awaited`);
+      check(
+        below > 0 || isCold(state, id) || latestOf(state, id)?.endedAt === null,
+        `task ${id} has ended, and is still awaited`,
+      );
     }
   },
 };

@@ -39,7 +39,8 @@ export function idleHandlersWith(effects) {
   const wait = defineWorkflow('wait').handle(async ({ payload }, { step, call, receive, continueAsNew }) => {
     await step('begin', ({ key }) => void effects.set(key, `began ${String(payload)}`));
     if (payload === 'parent') await call('child', { type: 'wait', payload: 'short' });
-    const timeoutMs = payload === 'short' ? turns(1) : turns(9);
+    if (payload === 'root') await call('child', { type: 'wait', payload: 'parent' }).catch(() => null);
+    const timeoutMs = payload === 'short' ? turns(3) : turns(9);
     const word = await receive('word', { timeoutMs }).catch(() => 'none');
     await step('end', ({ key }) => void effects.set(key, `ended ${String(payload)}`));
     return payload === 'continues' ? continueAsNew('plain') : word;
@@ -61,12 +62,12 @@ export function idleRequest(random, ids) {
   const key = { idempotencyKey: `${definition.type} ${name} ${number}` };
   const task = {
     type: 'wait',
-    payload: ['plain', 'continues', 'parent', 'short'][number],
+    payload: [oneOf('plain', 'short'), 'continues', 'parent', 'root'][number],
     ...oneOf(
       { name },
       { name, replaces: true },
       { idempotencyKey: `wait ${number}` },
-      { expiresMs: turns(3) },
+      { expiresMs: turns(2) - 2_000 },
     ),
   };
   const requests = {

@@ -83,10 +83,16 @@ export class ColdRowWriter {
       if (from > now || ids.length === CONVERSIONS_AT_ONCE) break;
       ids.push(id);
     }
-    yield* this.move(ids);
-    for (const id of ids) {
-      this.#unfit.delete(id);
-      if ((waiting.get(id) ?? Infinity) <= now) waiting.delete(id);
+    for (const id of ids) waiting.delete(id);
+    let isMoved = false;
+    try {
+      yield* this.move(ids);
+      isMoved = true;
+    } finally {
+      for (const id of ids) {
+        this.#unfit.delete(id);
+        if (!isMoved) this.#note(id, 0);
+      }
     }
   }
 
@@ -108,6 +114,11 @@ export class ColdRowWriter {
     yield* this.#archive.write(groupsOf(leaving, this.#keeper.eventBytes), (_, blocks) => {
       for (const block of blocks) recordBlock(this.#leader, block);
     });
+    // A parent that went to segments earlier may now follow its children.
+    for (const { parent } of before) {
+      const stored = parent === undefined ? undefined : state.tasks.head(parent);
+      if (stored !== undefined && this.#isConvertible(stored)) this.#note(idOf(stored), 0);
+    }
   }
 
   get #isOn(): boolean {
@@ -146,9 +157,13 @@ export class ColdRowWriter {
 
   #scan(): Map<TaskId, number> {
     const { tasks, at } = this.#leader.state;
-    const isWaiting = (stored: StoredTask): boolean =>
+    return new Map(tasks.heads((each) => this.#isConvertible(each)).map((stored) => [idOf(stored), at]));
+  }
+
+  #isConvertible(stored: StoredTask): boolean {
+    return (
       stored.status === 'suspended' &&
-      (stored instanceof CompressedTask || stored.cold !== undefined || this.#isEager);
-    return new Map(tasks.heads(isWaiting).map((stored) => [idOf(stored), at]));
+      (stored instanceof CompressedTask || stored.cold !== undefined || this.#isEager)
+    );
   }
 }

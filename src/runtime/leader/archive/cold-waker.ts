@@ -10,13 +10,14 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { isNearlyFull, isReserveLow } from '../../../domain/capacity/capacity.ts';
-import { dueTimeOf } from '../../../domain/fleet/cold-rows.ts';
+import { dueTimeOf, coldParentOf } from '../../../domain/fleet/cold-rows.ts';
 import { wokenMaxOf } from '../../../domain/fleet/held-timers.ts';
 import type { ArchiveReader, LiveRow } from '../../archive/reader.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { bytesOfRecall } from '../gate/recalls.ts';
 import { PassTimer } from '../values/pass-timer.ts';
 import type { StreamKeeper, ValuesLeader } from '../values/stream-keeper.ts';
+import type { ArchiveRow, ColdRow } from '../../../domain/archive/rows.ts';
 
 /** A block is due this long before its first row, and gives up the rows that are due within twice that. */
 export const WAKING_LEAD_MS = 2_000;
@@ -89,15 +90,24 @@ export class ColdWaker {
       return;
     }
     const read = yield* this.#parts.reader.rowsOf(id);
-    if (read.kind !== 'rows') this.#leaveOut(id);
-    else yield* this.#parts.keeper.commit((context) => this.#recallDue(context, id, read.rows));
+    if (read.kind !== 'rows') {
+      this.#leaveOut(id);
+      return;
+    }
+    const { state, gate, options } = this.#leader;
+    const parents = read.rows.flatMap(
+      ({ row }) => (isDue(row, options.ledgerNow()) && coldParentOf(state, row)) || [],
+    );
+    yield* this.#parts.keeper.commit((context) => this.#recallDue(context, id, read.rows));
+    // Their children are still due in the next pass.
+    if ((yield* gate.recall(parents.map((parent) => ({ id: parent })))) !== null) this.#leaveOut(id);
   }
 
   #recallDue(context: DecisionContext, block: number, rows: readonly LiveRow[]): void {
     const { state, at } = context;
-    const staying: LiveRow['row'][] = [];
+    const staying: ArchiveRow[] = [];
     for (const { index, row } of rows) {
-      if (row.kind !== 'cold' || (row.dueAt ?? Infinity) > at + WAKING_LEAD_MS) {
+      if (!isDue(row, at) || coldParentOf(state, row) !== undefined) {
         staying.push(row);
         continue;
       }
@@ -139,4 +149,8 @@ export class ColdWaker {
       this.#timer.schedule();
     });
   }
+}
+
+function isDue(row: ArchiveRow, now: number): row is ColdRow {
+  return row.kind === 'cold' && (row.dueAt ?? Infinity) <= now + WAKING_LEAD_MS;
 }

@@ -30,12 +30,10 @@ import type { LeaderValues } from '../values/leader-values.ts';
 import type { ValuesLeader } from '../values/stream-keeper.ts';
 import type { Leaving, RowSource } from './row-source.ts';
 import { readWhole } from './whole-runs.ts';
-import type { Gate } from '../gate/gate.ts';
 import { withoutKeptNames } from '../../../domain/retention/kept-names.ts';
 
 export interface ArchivingLeader extends ValuesLeader {
   readonly values: Pick<LeaderValues, 'keeper' | 'archive'>;
-  readonly gate: Pick<Gate, 'isWanted'>;
 }
 
 /** A run as it was when its row was begun. */

@@ -23,6 +23,7 @@ import { Recalls, tooManyRecalls, type RecallingLeader } from './recalls.ts';
 import { RefusedCommits } from '../requests/refused-commits.ts';
 import type { Report, ReportAnswer } from '../../../domain/reports/decide-reports.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
+import { answerTo, type Coroutine } from '../../../coroutine.ts';
 
 export interface GatedRequest {
   /** Asked again after each recall, since one record can lead to another. */
@@ -86,6 +87,16 @@ export class Gate {
   /** Whether a request needs this record to stay in memory. */
   isWanted(row: ArchiveRow): boolean {
     return addressesOf(row).some((address) => this.#recalls.isWanted(address));
+  }
+
+  /** For the leader's own work. Returns why a record cannot be recalled now, or null. */
+  recall(lookups: readonly Lookup[]): Coroutine<Problem | null> {
+    return answerTo((done) =>
+      this.#recalls.start(lookups, (failure) => {
+        done(failure);
+        return true;
+      }),
+    );
   }
 
   enter(request: GatedRequest): void {

@@ -17,6 +17,7 @@ import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
 import { isCold } from '../../../domain/base/cold-tasks.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
+import { coldParentOf } from '../../../domain/fleet/cold-rows.ts';
 
 export interface RecallingLeader {
   readonly options: Pick<LeaderOptions, 'clock' | 'log' | 'settings'>;
@@ -113,6 +114,12 @@ export class Recalls {
       if (found === undefined) return;
       if (found.row.kind === 'cold' && !this.#leader.values.hasCapacityToRecall)
         throw new Abandoned('memory has no room until idle tasks have moved to the value stream');
+      const parent = coldParentOf(this.#leader.state, found.row);
+      if (parent !== undefined) {
+        yield* this.#recall({ id: parent });
+        if (isCold(this.#leader.state, parent)) throw new Abandoned(`it lacks task ${parent}`);
+        continue;
+      }
       if (!this.#mustPause) {
         this.#leader.whileLeading('a recall', () => this.#emit(found));
         return;

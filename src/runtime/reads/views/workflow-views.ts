@@ -41,6 +41,7 @@ import { votersOf } from '../../../domain/votes/panel.ts';
 import { owesCleanup } from '../../../domain/tasks/cleanup-terms.ts';
 import { undoingOf, undoStatesOf } from '../../../domain/workflows/undo-views.ts';
 import { noteOf } from '../../../domain/workflows/stored-waits.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -264,18 +265,15 @@ function messageView(message: ShownMessage, preview: number | undefined): Messag
   return { ...view, ...shownValue(message.result, preview), ...(message.error && { error: message.error }) };
 }
 
-function childView(
-  { tasks, proposals }: FleetState,
-  kept: KeptTasks,
-  child: ShownChild,
-  hasDetails: boolean,
-): ChildView {
+function childView(state: FleetState, kept: KeptTasks, child: ShownChild, hasDetails: boolean): ChildView {
   const { key, kind, id, type } = child;
   // The parent's own record has a final status, so the archive is read only for what that record lacks.
   const isKnown = !hasDetails && (child.status === 'completed' || child.status === 'cancelled');
   const taskOf = (): Task | undefined =>
-    isKnown || !kept.archivedTypes.has(type) ? tasks.get(id as TaskId) : kept.exact(id);
-  const found = kind === 'vote' ? proposals.get(id as ProposalId) : taskOf();
+    isKnown || !(isCold(state, id) || kept.archivedTypes.has(type))
+      ? state.tasks.get(id as TaskId)
+      : kept.exact(id);
+  const found = kind === 'vote' ? state.proposals.get(id as ProposalId) : taskOf();
   const view = { key, kind, id, type, status: found?.status ?? child.status };
   if (!hasDetails || found === undefined) return view;
   return { ...view, details: 'ballots' in found ? voteDetails(found) : taskDetails(found) };
