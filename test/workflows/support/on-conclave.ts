@@ -11,7 +11,7 @@ import type { Program } from './programs.ts';
 import { Run } from './run.ts';
 import { withShortSleeps } from './short-sleeps.ts';
 import { withStepOptions } from './step-options.ts';
-import { eager } from '../../archive/support/eager.ts';
+import { eager, eagerlyCold } from '../../archive/support/eager.ts';
 
 const PROGRAMS = 4;
 const AGENTS = ['ada', 'bob'];
@@ -62,7 +62,7 @@ export async function play(
       id,
       slots: 32,
       tasks: handlersOf(setting, id, version),
-      settings: { ...settings, ...(isEager && eager) },
+      settings: { ...settings, ...(isEager && { ...eager, ...eagerlyCold }) },
     });
   for (const id of hasFaults ? AGENTS : AGENTS.slice(0, 1)) await join(id, 1);
   const fleet = await simulation.connectFleet({ timeoutMs: 120_000 });
