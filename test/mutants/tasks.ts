@@ -3,6 +3,16 @@ import { of, type Mutant } from './mutant.ts';
 
 export const tasks: readonly Mutant[] = [
   {
+    breaks: 'calls to new actors shut out older work',
+    file: 'src/domain/placement/order/stalls.ts',
+    find: 'return isCalled && task.ordinal > tasks.longestReady.task.ordinal;',
+    replace: 'return isCalled && task.ordinal > tasks.longestReady.task.ordinal && false;',
+    tests: of(
+      'simulation/placement/aligned-timers',
+      'behind calls to ever new actors, the reminders wait 10 s, and then get every eighth start',
+    ),
+  },
+  {
     breaks: 'a manual run of a schedule overlaps an open one',
     file: 'src/domain/schedules/overlap.ts',
     find: 'if (!wouldOverlap(state, schedule)) return undefined;',

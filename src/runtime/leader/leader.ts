@@ -480,9 +480,7 @@ export class Leader {
 
   #runTimers(): void {
     this.whileLeading('timers', () => {
-      for (;;) {
-        const timer = this.#alarm.takeDue();
-        if (timer === null) break;
+      for (const timer of this.#alarm.takeBatch()) {
         if (timer.kind === 'feature' && this.state.schedules.has(timer.id)) this.retention.freeCapacity(1);
         this.committer.admit(0);
         this.gate.check.ofOwn(() => decideTimer(this.context(), timer));

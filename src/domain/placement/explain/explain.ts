@@ -11,7 +11,7 @@ import { awaitedPeople, countPeople } from '../../votes/people.ts';
 import { presentAbilities } from '../eligibility/ability.ts';
 import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { canTake, lackOf } from '../eligibility/rules.ts';
-import { goesFirst } from '../order/ages.ts';
+import { isAheadOf } from '../order/ages.ts';
 import { awaitedVote } from './blockers.ts';
 import { clausesIn, explanationText, waitIn } from './explain-text.ts';
 import type { TextFacts } from './facts.ts';
@@ -48,7 +48,7 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
   // A task that waits beside a free agent may also be held by the reservation of a later task of its priority.
   const hasTaker = verdicts.some((verdict) => verdict.canTake);
   const mayReserve = (other: Task): boolean =>
-    hasTaker ? other.spec.priority >= task.spec.priority : goesFirst(other, task);
+    hasTaker ? other.spec.priority >= task.spec.priority : isAheadOf(state, other, task);
   const limits =
     task.status === 'pending'
       ? holdsOf(state, task, liveFacts.now, liveFacts.pending.filter(mayReserve))
@@ -68,7 +68,7 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
     ...given({ failing: failingFor(state, task) }),
     proposal: ballots,
     run: isWaiting || isEnded(task) || task.status === 'suspended' ? null : runOf(task, liveFacts),
-    ahead: task.status === 'pending' ? aheadOf(demand, liveFacts) : null,
+    ahead: task.status === 'pending' ? aheadOf(state, demand, liveFacts) : null,
     agents,
     agentsTotal: verdicts.length,
     agentsLeftOut: verdicts.length - agents.length,
@@ -137,13 +137,13 @@ function runOf(task: Task, { progress }: LiveFacts): Run | null {
   return { agent, attempt, since: startedAt ?? assignedAt, retriesLeft, progress };
 }
 
-function aheadOf({ task, requirement, abilities }: Demand, liveFacts: LiveFacts): Ahead {
+function aheadOf(state: FleetState, { task, requirement, abilities }: Demand, liveFacts: LiveFacts): Ahead {
   const { pending, pendingTotal } = liveFacts;
   const able = abilities.filter((each) => canTake(each, requirement));
   const rivals = new Map<string, boolean>();
   let tasks = 0;
   for (const other of pending) {
-    if (other === task || !goesFirst(other, task)) continue;
+    if (other === task || !isAheadOf(state, other, task)) continue;
     // Groups take turns, so the age of another group's tasks does not matter.
     if (other.spec.priority === task.spec.priority && groupOf(other.spec) !== groupOf(task.spec)) continue;
     const theirs = requirementOf(other);

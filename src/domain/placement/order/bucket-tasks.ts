@@ -6,7 +6,7 @@
  * most about twice as many entries as there are tasks.
  */
 import { Heap } from '../../../lib/heap.ts';
-import { isOlder, type Aged } from './ages.ts';
+import { isEarlier, type Aged } from './ages.ts';
 
 export interface ReadyTask extends Aged {
   /** Ledger time. */
@@ -16,7 +16,7 @@ export interface ReadyTask extends Aged {
 
 export class BucketTasks<Item extends ReadyTask> {
   count = 0;
-  readonly byAge = new Heap<Item>(isOlder);
+  readonly byAge = new Heap<Item>(isEarlier);
   #byWait: Heap<Item> | null = null;
   #latest: Item | null = null;
 
@@ -30,7 +30,7 @@ export class BucketTasks<Item extends ReadyTask> {
     if (
       this.#byWait === null &&
       latest !== null &&
-      (entry.readyAt < latest.readyAt || isOlder(entry, latest))
+      (entry.readyAt < latest.readyAt || isEarlier(entry, latest))
     ) {
       this.#byWait = new Heap<Item>(hasWaitedLonger);
       for (const each of this.byAge.values()) if (!each.isStale) this.#byWait.push(each);
@@ -50,7 +50,7 @@ export class BucketTasks<Item extends ReadyTask> {
 }
 
 export function hasWaitedLonger(a: ReadyTask, b: ReadyTask): boolean {
-  return a.readyAt === b.readyAt ? isOlder(a, b) : a.readyAt < b.readyAt;
+  return a.readyAt === b.readyAt ? isEarlier(a, b) : a.readyAt < b.readyAt;
 }
 
 function skipStale<Item extends ReadyTask>(heap: Heap<Item>, count: number): void {

@@ -1,5 +1,5 @@
 /**
- * One pass of placement through the queues: by priority, then by the turn of the group, then by age. A queue without a free agent, or at
+ * One pass of placement through the queues: by priority, then by the turn of the group, then by call and age (`ages.ts`). A queue without a free agent, or at
  * a limit, drops out of the pass, and blocks no other.
  *
  * A group's turn ends in every queue that could have used the slot. So a group gains nothing from having many types, and does not lose
@@ -8,7 +8,7 @@
 import { Heap } from '../../../lib/heap.ts';
 import type { AgentId } from '../../base/ids.ts';
 import type { TaskOrder } from './task-order.ts';
-import { isOlder } from './ages.ts';
+import { isEarlier } from './ages.ts';
 import { firstEntry, MAIN_LANE, nextBucket, type QueueEntry, type Queue } from './queues.ts';
 import { SLOTS_PER_PROMOTION, type QueueStart } from './stalls.ts';
 
@@ -116,7 +116,7 @@ export class Pass<Agent extends { readonly key: AgentId }> {
   start({ entry, queue, insteadOf }: Next<Agent>, agent: AgentId, assign: () => void): void {
     const { queues, stalls } = this.#order;
     const start = { entry, agent, isPromoted: insteadOf !== null };
-    if (entry.task.attempt > 0 || entry.bucket.group.stalls > 0)
+    if (entry.task.attempt > 0 || entry.isCalled || entry.bucket.group.stalls > 0)
       stalls.noteStart(start, this.#now, (other) => this.#competes(start, other));
     if (this.#hasTurns) this.#endTurn(entry, agent);
     queues.take(entry, assign);
@@ -235,5 +235,5 @@ export class Pass<Agent extends { readonly key: AgentId }> {
 function isAhead(a: Head, b: Head): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   if (a.givesWay !== b.givesWay) return b.givesWay;
-  return a.turn === b.turn ? isOlder(a.entry, b.entry) : a.turn < b.turn;
+  return a.turn === b.turn ? isEarlier(a.entry, b.entry) : a.turn < b.turn;
 }

@@ -12,6 +12,7 @@ import { IdMap } from '../../base/id-map.ts';
 import type { TaskId } from '../../base/ids.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { signedRequirementOf, type SignedRequirement } from '../eligibility/requirement.ts';
+import { isCalled } from './ages.ts';
 import { Backlogs } from './backlogs.ts';
 import { GroupLine, type InLine } from './group-line.ts';
 import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
@@ -74,7 +75,7 @@ export interface QueueStall {
   readonly since: number;
   /** The starts that have passed the bucket since the stall began, or since the latest promotion. */
   readonly passes: number;
-  /** One task has passed it twice. Until then, the tasks that pass it are an older backlog, which ends. */
+  /** One task has passed it twice, or only for its caller. Until then, the tasks that pass it are an older backlog, which ends. */
   readonly hasRepeat: boolean;
 }
 
@@ -171,15 +172,17 @@ export class Queues {
     const group = this.#groupOf(turnGroupOf(task));
     const bucket = level.buckets.get(group) ?? this.#open(level, group);
     const before = this.#entries.get(task.spec.id) ?? this.#enterFromBacklog(task);
-    if (before?.bucket !== bucket) {
+    const hasCaller = isCalled(this.#state, task);
+    if (before?.bucket !== bucket || before.isCalled !== hasCaller) {
       const since = before?.readyAt ?? readyAt;
       if (
         since === task.submittedAt &&
+        !hasCaller &&
         bucket.tasks.count >= BACKLOG_FROM &&
         this.#backlogs.add(bucket, task)
       )
         this.#entries.delete(task.spec.id);
-      else this.#enter(task, bucket, since);
+      else this.#enter(task, bucket, since, hasCaller);
       if (before !== undefined) this.#leave(before);
     }
     // The bucket may have been parked for the cost of its former first task.
@@ -322,8 +325,8 @@ export class Queues {
     return bucket;
   }
 
-  #enter(task: Task, bucket: Bucket, readyAt = task.submittedAt): QueueEntry {
-    const entry = { task, bucket, readyAt, isStale: false };
+  #enter(task: Task, bucket: Bucket, readyAt = task.submittedAt, hasCaller = false): QueueEntry {
+    const entry = { task, bucket, readyAt, isCalled: hasCaller, isStale: false };
     this.#entries.set(task.spec.id, entry);
     bucket.tasks.add(entry);
     return entry;

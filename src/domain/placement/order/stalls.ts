@@ -1,7 +1,7 @@
 /**
- * A task keeps its age for life, so old tasks that keep coming back could shut out all that are new. A bucket is _stalled_ from the moment
- * at which a woken or retried task passes its longest-ready task, until a task that has been ready at least as long starts in its ordinary
- * turn. Once the stall has lasted `STALL_MS`, and some task has passed a second time, the longest-ready task is _promoted_ for one start in
+ * A task keeps its age for life, so old tasks that keep coming back could shut out all that are new, and calls could shut out all the rest. A bucket is _stalled_ from the moment
+ * at which a woken, retried or called task passes its longest-ready task, until a task that has been ready at least as long starts in its ordinary
+ * turn. Once the stall has lasted `STALL_MS`, and some task has passed a second time or for its caller alone, the longest-ready task is _promoted_ for one start in
  * `STARTS_PER_PROMOTION`. So a wave of workflows that wake together, or of tasks that an operator retries, keeps its order.
  *
  * A backlog of long tasks would take every slot that way, one after another, from actors whose callers are waiting. So promoted tasks
@@ -64,10 +64,12 @@ export class Stalls {
     for (const other of group.buckets) {
       const isPassed = other.tasks.longestReady.readyAt < entry.readyAt;
       // Older tasks that start for the first time cannot come for ever, so they are no stall.
-      const isNews = isPassed ? entry.task.attempt > 0 : other.stall !== null;
+      const isNews = isPassed
+        ? entry.task.attempt > 0 || hasPassedByCall(entry, other)
+        : other.stall !== null;
       if (!isNews || other.level.priority !== level.priority) continue;
       if (other !== entry.bucket && !competes(other.level.queue)) continue;
-      if (isPassed) setStall(other, passedBy(entry.task, other.stall, now));
+      if (isPassed) setStall(other, passedBy(entry, other, now));
       else setStall(other, isPromoted && other.stall !== null ? { ...other.stall, passes: 0 } : null);
     }
   }
@@ -84,8 +86,15 @@ export class Stalls {
   }
 }
 
-function passedBy(task: Task, stall: QueueStall | null, now: number): QueueStall {
+/** Unlike an older backlog, the calls to younger actors need never end. */
+function hasPassedByCall({ task, isCalled }: QueueEntry, { tasks }: Bucket): boolean {
+  return isCalled && task.ordinal > tasks.longestReady.task.ordinal;
+}
+
+function passedBy(entry: QueueEntry, passed: Bucket, now: number): QueueStall {
+  const { stall } = passed;
   if (stall === null) return { since: now, passes: 1, hasRepeat: false };
-  const hasStartedSince = (currentAttempt(task)?.assignedAt ?? -Infinity) >= stall.since;
-  return { since: stall.since, passes: stall.passes + 1, hasRepeat: stall.hasRepeat || hasStartedSince };
+  const hasStartedSince = (currentAttempt(entry.task)?.assignedAt ?? -Infinity) >= stall.since;
+  const hasRepeat = stall.hasRepeat || hasStartedSince || hasPassedByCall(entry, passed);
+  return { since: stall.since, passes: stall.passes + 1, hasRepeat };
 }

@@ -17,6 +17,10 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   readonly onRing: () => void;
 }
 
+/** Timers that fall due together are decided in batches, so that requests and heartbeats are served between them. */
+export const BATCH_TIMERS = 500;
+const BATCH_PAUSE_MS = 20;
+
 export class Alarm {
   readonly #options: AlarmOptions;
   #timers: Timers;
@@ -38,9 +42,15 @@ export class Alarm {
     this.#timers.observe(event);
   }
 
-  /** Removes and returns one timer that is due at the open entry's time. */
-  takeDue(): Timer | null {
-    return this.#timers.takeDue(this.#options.openAt());
+  /** Removes and yields the timers that are due at the open entry's time, one by one. After a full batch, the next ring is delayed. */
+  *takeBatch(): Iterable<Timer> {
+    for (let taken = 0; taken < BATCH_TIMERS; taken += 1) {
+      const timer = this.#timers.takeDue(this.#options.openAt());
+      if (timer === null) return;
+      yield timer;
+    }
+    this.#ringsAt = -Infinity;
+    this.#timer.set(BATCH_PAUSE_MS, this.#options.onRing);
   }
 
   /** Arms the alarm for the state's next timer. */
