@@ -77,6 +77,35 @@ export class Bitmap {
     if (chunk.count === 0) this.#remove(index, chunk);
   }
 
+  /** Sets the numbers that all of these sets have. */
+  setCommon(sets: readonly Bitmap[]): void {
+    const { first, last } = boundsOf(sets, true);
+    for (let index = first; index <= last; index += 1) {
+      const chunks = chunksIn(sets, index);
+      if (chunks === null) continue;
+      const chunk = this.#chunks.get(index) ?? this.#add(index);
+      const before = chunk.count;
+      chunk.count = 0;
+      for (let word = 0; word < CHUNK_WORDS; word += 1) {
+        let common = -1;
+        for (const { words } of chunks) common &= words[word] as number;
+        chunk.words[word] = (chunk.words[word] as number) | common;
+        chunk.count += bitsIn(chunk.words[word] as number);
+      }
+      this.#count += chunk.count - before;
+      if (chunk.count === 0) this.#remove(index, chunk);
+    }
+  }
+
+  /** How many of its numbers are less than this one. */
+  countBelow(number: number): number {
+    const last = chunkOf(number);
+    let count = 0;
+    for (const [index, chunk] of this.#chunks) if (index < last) count += chunk.count;
+    for (const each of numbersIn([this], last, true)) if (each < number) count += 1;
+    return count;
+  }
+
   /** The smallest number, or null if the set is empty. */
   first(): number | null {
     return select([this], { skip: 0, take: 1, order: 'ascending' })[0] ?? null;
@@ -136,6 +165,14 @@ export function select(sets: readonly Bitmap[], selection: BitmapPage): number[]
     }
   }
   return found;
+}
+
+/** A new set with the intersection of `sets`, and all of `other`. */
+export function unionWith(sets: readonly Bitmap[], other: Bitmap): Bitmap {
+  const union = new Bitmap();
+  union.setCommon(sets);
+  union.setCommon([other]);
+  return union;
 }
 
 /** The size of the intersection. `sets` must not be empty. */

@@ -104,7 +104,7 @@ const besideOrdered = ['agent/', 'check/', 'hooks/', 'requests/', 'steps/', 'ver
 const domainOrder = [
   'checks',
   'fleet',
-  'health',
+  ['health', 'census'],
   'reports',
   'placement',
   'members',

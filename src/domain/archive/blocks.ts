@@ -44,7 +44,9 @@ export function dueTimeAmong(rows: readonly ArchiveRow[]): Pick<Block, 'dueAt'> 
 }
 
 export function isLiveRow({ live }: Pick<Block, 'live'>, index: number): boolean {
-  const digit = Number.parseInt(live[Math.floor(index / ROWS_PER_DIGIT)] ?? '0', 16);
+  // A scan asks this of millions of rows. The codes of `0` to `9` end in their value, and those of `a` to `f` in nine less.
+  const code = live.charCodeAt(Math.floor(index / ROWS_PER_DIGIT));
+  const digit = (code & 15) + 9 * (code >> 6);
   return (digit & (1 << (index % ROWS_PER_DIGIT))) !== 0;
 }
 

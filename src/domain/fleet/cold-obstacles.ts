@@ -7,13 +7,13 @@ import { hasLingeringHandler } from '../archive/obstacles.ts';
 import { gatesOf, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy } from '../base/stored-value.ts';
 import { lastCapacityWaitOf } from '../capacity/capacity-wait.ts';
+import { isListable } from '../census/listings.ts';
 import { keyRecipientOf } from '../keys/key-recipients.ts';
 import { backlogAt } from '../tasks/backlogs.ts';
 import { mayTryEarly } from '../tasks/early-tries.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { largeValuesOf } from '../values/task-values.ts';
-import { failingStepsOf } from '../workflows/failing-steps.ts';
 import { refusedMessagesOf } from '../workflows/kept-messages.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { stopOf } from '../workflows/stops.ts';
@@ -36,7 +36,7 @@ function isIdle(state: FleetState, task: Task): boolean {
     !state.waking.has(spec.id) &&
     !mayTryEarly(task) &&
     lastCapacityWaitOf(task) === null &&
-    failingStepsOf(task).length === 0
+    isListable(task)
   );
 }
 

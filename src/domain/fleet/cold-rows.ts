@@ -7,6 +7,7 @@ import { isCold, setCold } from '../base/cold-tasks.ts';
 import { given } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { addToCensus, removeFromCensus } from '../census/census.ts';
 import { keyWindowOf } from '../keys/key-lifetimes.ts';
 import { addKeyRecipient, removeKeyRecipient } from '../keys/key-recipients.ts';
 import { delayedBytes, type DelayedMessage } from '../messages/messages-model.ts';
@@ -76,6 +77,7 @@ export function removeColdTask(state: FleetState, id: TaskId): void {
   const name = nameRecordOf(state, task.spec);
   if (name !== undefined && name.series === undefined) names.delete(name.key);
   removeKeyRecipient(state, id);
+  addToCensus(state, task);
   releaseSegments(state, task);
   tasks.delete(id);
   setCold(state, id, true);
@@ -90,6 +92,7 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
   setCold(state, id, false);
   const task = taskOfRow(row);
   tasks.set(id, task);
+  removeFromCensus(state, task);
   bytes.kept += taskBytes(task);
   if (keyWindowMs !== undefined) addKeyRecipient(state, id, keyWindowMs);
   if (reminders !== undefined) {

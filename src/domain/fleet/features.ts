@@ -25,6 +25,7 @@ import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
 import { archiveFeature } from './archive-feature.ts';
 import { reachFeature } from '../retention/reach.ts';
+import { censusFeature } from '../census/census.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { noteOvertake, overtakesFeature } from '../workflows/overtakes.ts';
 import { sparedRunsFeature } from '../retention/spared-runs.ts';
@@ -104,6 +105,7 @@ const features = Object.values({
   cold: coldFeature,
   archive: archiveFeature,
   coldRows: coldRowsFeature,
+  census: censusFeature,
   stops: stopsFeature,
   tags: tagsFeature,
   answers: answersFeature,

@@ -21,6 +21,7 @@ import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
 import { archiveModel } from '../archive/archive-model.ts';
 import { reachModel } from '../retention/reach-model.ts';
+import { censusModel } from '../census/census-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
 import { overtakesModel } from '../workflows/overtakes-model.ts';
@@ -57,6 +58,7 @@ const models = {
   cold: coldModel,
   archive: archiveModel,
   coldRows: coldRowsModel,
+  census: censusModel,
   stops: stopsModel,
   tags: tagsModel,
   answers: answersModel,

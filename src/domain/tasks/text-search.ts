@@ -38,7 +38,11 @@ export function taskContains(task: Task, text: string): boolean {
 }
 
 export function nameContains({ spec }: Task, text: string): boolean {
-  return patternOf(text).test(spec.options?.name ?? '');
+  return textContains(spec.options?.name ?? '', text);
+}
+
+export function textContains(whole: string, text: string): boolean {
+  return patternOf(text).test(whole);
 }
 
 /** Characters that `errorContains` reads at most, not counting names and codes. */

@@ -8,22 +8,22 @@ import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 const IN_MAX = 1_000;
 const bounds = ['lt', 'lte', 'gt', 'gte'] as const;
 
-type Condition = { readonly field: string; readonly in?: readonly StoredIndexValue[] } & {
+export type WhereCondition = { readonly field: string; readonly in?: readonly StoredIndexValue[] } & {
   readonly [Bound in (typeof bounds)[number]]?: number;
 };
 
 export interface ResolvedWhere extends IndexNeed {
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly WhereCondition[];
 }
 
 /** `now` is ledger time, from which a bound such as `'1h'` counts back. Throws `INVALID`. */
-export function conditionsOf(where: Readonly<Record<string, unknown>>, now: number): Condition[] {
+export function conditionsOf(where: Readonly<Record<string, unknown>>, now: number): WhereCondition[] {
   const entries = Object.entries(where);
   if (entries.length === 0) throw invalidField('where', 'must have at least one field');
   return entries.map(([field, given]) => ({ field, ...conditionOf(`where.${field}`, given, now) }));
 }
 
-function conditionOf(path: string, given: unknown, now: number): Omit<Condition, 'field'> {
+function conditionOf(path: string, given: unknown, now: number): Omit<WhereCondition, 'field'> {
   if (isValue(given)) return { in: [given] };
   if (!isRecord(given) || Object.keys(given).length === 0)
     throw invalidField(path, 'must be a value, or an object with in, lt, lte, gt or gte');
@@ -55,7 +55,7 @@ export function matchesWhere(index: TaskIndex | undefined, where: ResolvedWhere)
   );
 }
 
-function holds({ in: allowed, lt, lte, gt, gte }: Condition, value: StoredIndexValue): boolean {
+export function holds({ in: allowed, lt, lte, gt, gte }: WhereCondition, value: StoredIndexValue): boolean {
   if (allowed?.includes(value) === false) return false;
   if (typeof value !== 'number') return (lt ?? lte ?? gt ?? gte) === undefined;
   return (

@@ -61,3 +61,11 @@ export function leadIn(
     if (paths.some((path) => isAtOrInside(state, path))) least = Math.min(least, leads[place] ?? 0);
   return least === Infinity ? 0 : least;
 }
+
+export function withAncestors(states: readonly string[]): Set<string> {
+  const all = new Set(states);
+  for (const state of states)
+    for (let dot = state.indexOf('.'); dot > 0; dot = state.indexOf('.', dot + 1))
+      all.add(state.slice(0, dot));
+  return all;
+}

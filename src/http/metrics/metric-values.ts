@@ -6,7 +6,7 @@ import type { ELDHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import { problemWith } from '../../domain/base/work-problems.ts';
 import { leaderCauses } from '../../runtime/reads/index.ts';
-import { attemptOf, enteredFirst, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
+import { attemptOf, firstEntryIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
@@ -292,8 +292,8 @@ function fillStates(fleet: Meter, readReplica: FigureSources['readReplica']): vo
     for (const state of lane.states.length > 1 ? lane.states : [lane.label]) {
       const key = `${lane.type}/${state}`;
       const series = byKey.getOrInsert(key, { key, runs: 0, since: Infinity });
-      series.runs += lane.runs.size;
-      series.since = Math.min(series.since, enteredFirst(lane, state));
+      series.runs += lane.size;
+      series.since = Math.min(series.since, firstEntryIn(lane, state));
     }
   const states = [...byKey.values()].sort((a, b) => a.since - b.since);
   fleet.set('conclave_state_runs', 'state', bounded(states.map(({ key, runs }) => [key, runs])));

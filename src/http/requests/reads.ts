@@ -87,10 +87,14 @@ export function readsOf(parts: {
     },
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
-      if (wanted.look === 'tasks' && (wanted.asked as TasksQuery).archived === true) {
+      const list = wanted.look === 'tasks' ? (wanted.asked as TasksQuery) : null;
+      if (
+        list !== null &&
+        (list.archived === true || (when === null && readReplica.queries.needsColumns(list)))
+      ) {
         if (when !== null)
           throw invalidField('archived', `cannot be combined with at or time: ${PAST_HAS_COUNTS}`);
-        const { value, sequence, term } = await listArchive(writes, request, wanted.asked as TasksQuery);
+        const { value, sequence, term } = await listOnLeader(writes, request, list);
         return answer(reply, await wanted.bodyOf(value as Parameters<typeof wanted.bodyOf>[0]), {
           sequence,
           term,
@@ -127,8 +131,8 @@ export function readsOf(parts: {
   };
 }
 
-/** Only the leader has the filters of the blocks. `asked` may have parameters that are meant for this server. */
-async function listArchive(
+/** Only the leader has the filters and columns of the blocks. `asked` may have parameters that are meant for this server. */
+async function listOnLeader(
   writes: Writes,
   request: FastifyRequest,
   asked: TasksQuery,

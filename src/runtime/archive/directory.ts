@@ -3,15 +3,18 @@
  * and digest has these hashes. Which blocks exist, and which rows are live, it always asks the replica's present state. So it stays valid
  * when uncommitted entries are discarded or a snapshot is adopted, and then lacks only the blocks that it has never seen.
  */
-import { mayBeIn, type ArchiveAddress } from '../../domain/archive/addresses.ts';
+import { addressOfId, mayBeIn, type ArchiveAddress } from '../../domain/archive/addresses.ts';
 import type { Block } from '../../domain/archive/archive-model.ts';
-import { isLiveRow } from '../../domain/archive/blocks.ts';
+import { blockOf, isLiveRow } from '../../domain/archive/blocks.ts';
 import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
 import { sumOf } from '../../lib/sum.ts';
+import { timeOrderedId, type TaskId } from '../../domain/base/ids.ts';
+import type { BlockColumns } from './columns.ts';
 import { PlaceTable } from './place-table.ts';
 import {
+  addressOfSuccessor,
   BLOCK_ROWS_MAX,
   hashOf,
   passesFilter,
@@ -35,7 +38,8 @@ export type DirectoryAnswer =
 interface KnownBlock {
   readonly id: number;
   readonly digest: string;
-  readonly filter: string;
+  /** The columns of cold tasks, or else a Bloom filter. */
+  readonly contents: BlockColumns | string;
 }
 
 /** A sweep visits every entry, so it waits until this share of the known blocks, and a few more, are gone. */
@@ -107,10 +111,10 @@ export class Directory {
     this.#missing.delete(id);
     if (this.#byId.get(id)?.digest === digest) return;
     const slot = this.#freeSlots.pop() ?? this.#slots.length;
-    const filter = readSummary(summary, (shard, rest, index) =>
+    const contents = readSummary(summary, (shard, rest, index) =>
       this.#table.add(shard, rest, slot * BLOCK_ROWS_MAX + index),
     );
-    const known = { id, digest, filter };
+    const known = { id, digest, contents };
     this.#slots[slot] = known;
     this.#byId.set(id, known);
   }
@@ -142,12 +146,33 @@ export class Directory {
   /** False only if no row of the block has this label. */
   mayHave(id: number, label: Label): boolean {
     const known = this.#byId.get(id);
-    if (known === undefined || this.#descriptorOf(known) === undefined) return true;
+    if (typeof known?.contents !== 'string' || this.#descriptorOf(known) === undefined) return true;
     if (this.#probes.size > LABELS_KEPT) this.#probes.clear();
     const probes = this.#probes.getOrInsertComputed(label, () =>
       probesOf(this.#replica.state.genesis, label),
     );
-    return passesFilter(known.filter, probes);
+    return passesFilter(known.contents, probes);
+  }
+
+  /** For a block of cold tasks. Undefined while its summary is missing. */
+  columnsOf({ id, record }: Block): BlockColumns | undefined {
+    const known = this.#byId.get(id);
+    return known?.digest === record.hash && typeof known.contents !== 'string' ? known.contents : undefined;
+  }
+
+  /** The id of the cold task with this ordinal, if a block that it knows has one. */
+  coldIdOf(ordinal: number): TaskId | undefined {
+    const { genesis } = this.#replica.state;
+    const idAt = (address: ArchiveAddress): TaskId | undefined => {
+      const answer = this.lookup(address);
+      for (const { block, index } of answer.kind === 'maybe' ? answer.places : []) {
+        const columns = this.columnsOf(blockOf(this.#replica.state, block));
+        if (columns?.numberAt('ordinal', index) === ordinal) return columns.idAt(index, genesis);
+      }
+      return undefined;
+    };
+    const firstOfChain = timeOrderedId({ kind: 'task', at: 0, genesis, ordinal });
+    return idAt(addressOfId(firstOfChain)) ?? idAt(addressOfSuccessor(ordinal));
   }
 
   /** Frees the memory of blocks that are gone. It pauses with the number of entries that it has visited, and must be run to its end. */

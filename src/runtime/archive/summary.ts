@@ -1,15 +1,19 @@
 /**
  * A summary is what a directory needs of one block: the hash of each address with the number of its row, and a Bloom filter of the rows'
- * labels. The event of a block carries its summary, and an index record holds those of many blocks. Both are stored, so a change of the
+ * labels or, for cold tasks, their columns. The event of a block carries its summary, and an index record holds those of many blocks. Both are stored, so a change of the
  * layout or of a hash needs a new ledger format.
  *
  * The layout, in big-endian order: the filter's length (2 bytes), the filter, and for each address its hash (2 and 4) and its row (1).
+ * With columns, it begins with `COLUMNS_MARK` (2), their length (4) and the columns, in place of the filter and its length.
  */
 import { hash } from 'node:crypto';
 import { addressesOf, type ArchiveAddress } from '../../domain/archive/addresses.ts';
 import type { ArchiveRow } from '../../domain/archive/rows.ts';
 import { labelsOf, type Label } from '../../domain/fleet/archive-labels.ts';
 import { decodeBlock, decodeRow } from '../../wire/encoding/block.ts';
+import { chainOf } from '../../domain/base/ids.ts';
+import { taskOfRow } from '../../domain/fleet/archived-runs.ts';
+import { BlockColumns, encodeColumns } from './columns.ts';
 import { SHARDS } from './place-table.ts';
 
 /** An index record is a MessagePack list of these. The digest is that of the block's record. */
@@ -18,6 +22,8 @@ export type IndexItem = readonly [block: number, digest: string, summary: Uint8A
 export const BLOCK_ROWS_MAX = 128;
 
 const LENGTH_BYTES = 2;
+const COLUMNS_MARK = 0xffff;
+const COLUMNS_START = 6;
 const ENTRY_BYTES = 7;
 /** With these two, less than one block in a thousand is read in vain. */
 const FILTER_BITS_PER_LABEL = 16;
@@ -32,13 +38,25 @@ export function hashOf(genesis: string, address: ArchiveAddress): [shard: number
   return [digest.readUInt16BE(0) % SHARDS, digest.readInt32BE(2)];
 }
 
+/** Lists know a cold task by its ordinal, which is in the address of its id unless the task continues a chain. */
+export function addressOfSuccessor(ordinal: number): ArchiveAddress {
+  return `successor ${ordinal}` as ArchiveAddress;
+}
+
 /** In base64, as events have it. */
 export function summaryOf(genesis: string, rows: readonly ArchiveRow[]): string {
-  const filter = filterOf(genesis, new Set(rows.flatMap(labelsOf)));
+  const tasks = rows.flatMap((row) => (row.kind === 'cold' ? taskOfRow(row) : []));
   const entries = rows.flatMap((row, index) => addressesOf(row).map((address) => ({ address, index })));
-  const summary = Buffer.alloc(LENGTH_BYTES + filter.length + ENTRY_BYTES * entries.length);
-  let at = summary.writeUInt16BE(filter.length);
-  at += filter.copy(summary, at);
+  for (const [index, { ordinal, spec }] of tasks.entries())
+    if (ordinal !== chainOf(spec.id)) entries.push({ address: addressOfSuccessor(ordinal), index });
+  const hasColumns = tasks.length > 0;
+  const head = hasColumns ? encodeColumns(tasks) : filterOf(genesis, new Set(rows.flatMap(labelsOf)));
+  const start = hasColumns ? COLUMNS_START : LENGTH_BYTES;
+  const summary = Buffer.alloc(start + head.length + ENTRY_BYTES * entries.length);
+  summary.writeUInt16BE(hasColumns ? COLUMNS_MARK : head.length);
+  if (hasColumns) summary.writeUInt32BE(head.length, LENGTH_BYTES);
+  summary.set(head, start);
+  let at = start + head.length;
   for (const { address, index } of entries) {
     const [shard, rest] = hashOf(genesis, address);
     at = summary.writeUInt16BE(shard, at);
@@ -57,16 +75,20 @@ export function rebuildSummary(genesis: string, data: Uint8Array): Uint8Array {
   return summaryBytes(summaryOf(genesis, decodeBlock(data).map(decodeRow)));
 }
 
-/** Calls `visit` for each address. Returns the filter with one character for each byte, which takes far less heap than a typed array. */
+/** Calls `visit` for each address. Returns the columns, or the filter with one character for each byte, which takes far less heap than a typed array. */
 export function readSummary(
   { buffer, byteOffset, length }: Uint8Array,
   visit: (shard: number, rest: number, index: number) => void,
-): string {
+): BlockColumns | string {
   const view = new DataView(buffer, byteOffset, length);
-  const filterBytes = view.getUint16(0);
-  for (let at = LENGTH_BYTES + filterBytes; at < length; at += ENTRY_BYTES)
+  const hasColumns = view.getUint16(0) === COLUMNS_MARK;
+  const [start, size] = hasColumns
+    ? [COLUMNS_START, view.getUint32(LENGTH_BYTES)]
+    : [LENGTH_BYTES, view.getUint16(0)];
+  for (let at = start + size; at < length; at += ENTRY_BYTES)
     visit(view.getUint16(at), view.getInt32(at + 2), view.getUint8(at + 6));
-  return Buffer.from(buffer, byteOffset + LENGTH_BYTES, filterBytes).toString('latin1');
+  const head = Buffer.from(buffer, byteOffset + start, size);
+  return hasColumns ? new BlockColumns(head) : head.toString('latin1');
 }
 
 /** The bits that a label sets, before they are reduced to the length of a filter. */

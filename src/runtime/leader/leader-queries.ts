@@ -36,6 +36,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     state: () => leader.state,
     segments: leader.values.keeper.segments,
     archive: ownArchive(() => leader.state, leader.values.archive.reader),
+    columns: { clock, directory: () => leader.options.directoryLoader.directory },
     streamObstacleTo: (task) => leader.values.obstacleTo(task),
     isHeldBack: (task) => leader.capacityWatch.isHeldBack(task),
     memberState: (id) => leader.liveness.stateOf(id),

@@ -13,7 +13,10 @@ import type { RequestQueue } from './requests/request-queue.ts';
 interface ListingLeader {
   readonly options: Pick<LeaderOptions, 'clock'>;
   readonly state: FleetState;
-  readonly queries: Pick<Queries, 'prepareSome' | 'prepareSomeDetails' | 'prepareSomeFailures' | 'storage'>;
+  readonly queries: Pick<
+    Queries,
+    'prepareSome' | 'prepareSomeDetails' | 'prepareSomeFailures' | 'storage' | 'close'
+  >;
   readonly requestQueue: Pick<RequestQueue, 'refuse' | 'read'>;
 }
 
@@ -64,6 +67,7 @@ export class ListIndex {
   }
 
   close(): void {
+    this.#leader.queries.close();
     for (const { timer } of [this.#lists, this.#details, this.#failures]) timer?.clear();
   }
 

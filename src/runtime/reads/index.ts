@@ -27,7 +27,7 @@ export type { ReadReplica } from './read-replica.ts';
 export { RecentLines } from './events/recent-lines.ts';
 export { attemptOf, Recoveries } from './events/recoveries.ts';
 export { needsDetails } from '../../domain/tasks/filters.ts';
-export { enteredFirst } from './indexes/run-index.ts';
+export { firstEntryIn } from './indexes/lane-counts.ts';
 export { scheduleStreaks } from './views/schedule-views.ts';
 export { Timeout } from '../messaging/timeout.ts';
 export { chainCursorOf } from '../output/family-reader.ts';

@@ -15,6 +15,7 @@ import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
 import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
 import type { RunArchive } from '../values/kept-tasks.ts';
+import type { ColumnSource } from './cold/cold-scans.ts';
 
 export interface QueriesSource {
   /** The heartbeats in `roster` are those by which tasks are placed. */
@@ -56,6 +57,8 @@ export interface QueriesSource {
   readonly segments?: SegmentReader | undefined;
   /** Default: only the tasks in memory are found. */
   readonly archive?: RunArchive | undefined;
+  /** Only the leader has them. Default: a list that may match a cold task is refused, unless the state is historical. */
+  readonly columns?: ColumnSource;
   /** Why the task waits for the value stream, or null. Only the leader knows. */
   readonly streamObstacleTo?: (task: Task) => string | null;
   /** Whether a full fleet keeps this pending task from starting. Only the leader knows. */

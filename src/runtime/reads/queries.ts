@@ -39,7 +39,7 @@ import { isSmall, overviewOf } from './overview/overview.ts';
 import { selectedTasks, type SelectedTasks, type Selection } from './indexes/selection.ts';
 import { sourceViews } from './views/source-views.ts';
 import { statechartViews } from './views/statechart-views.ts';
-import type { Lane } from './indexes/run-index.ts';
+import { countedLanesOf, runTypesOf, type CountedLane } from './indexes/lane-counts.ts';
 import { Statistics } from './statistics/statistics.ts';
 import { agentView, proposalView, statusView, termViews, type Seen } from './views/views.ts';
 import { announcementsIn } from '../heartbeats/announcements.ts';
@@ -79,6 +79,13 @@ import { withEmptySeats } from './views/panel-view.ts';
 import type { Resolved, TaskChoice } from '../../domain/tasks/filters.ts';
 import { resolveFilter } from './indexes/resolve-filter.ts';
 import { recipientsOf, type Recipients } from './indexes/recipients.ts';
+import type { ListSource } from './indexes/task-counts.ts';
+import type { FindCold } from './cold/cold-matches.ts';
+import { ColdScans } from './cold/cold-scans.ts';
+import { countColdCandidates } from './cold/column-filter.ts';
+import { errorOf, problem } from '../../domain/base/errors.ts';
+
+const onlyLeaderLists = problem('LIMIT_REACHED', 'only the leader can list cold tasks; retry later');
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -91,6 +98,7 @@ export class Queries {
   #catalog: Catalog | null = null;
   #statistics: Statistics | null = null;
   #flows: Flows | null = null;
+  #scans: ColdScans | null = null;
   #types: TypeStatistics | null = null;
   /** The state from which the catalog, statistics and flows were built. */
   #state: FleetState | null = null;
@@ -113,7 +121,28 @@ export class Queries {
     this.#types?.touch(event);
     if (event.type === 'task.assigned') this.#flows?.assigned(event);
     this.#catalog?.touch(event);
+    this.#scans?.touch(event);
   }
+
+  close(): void {
+    this.#scans?.close();
+  }
+
+  /** Whether only the leader can answer this list or count, because cold tasks may match. */
+  needsColumns(query: TasksQuery): boolean {
+    return countColdCandidates(this.#stateNow(), query) > 0;
+  }
+
+  readonly findCold: FindCold = (search) => {
+    const [state, { columns, isPast }] = [this.#stateNow(), this.#source];
+    if (isPast === true || countColdCandidates(state, search.filter) === 0) return null;
+    if (columns === undefined) throw errorOf(onlyLeaderLists);
+    const scans = (this.#scans ??= new ColdScans(state, columns));
+    const found = scans.peek(search);
+    if (found === 'unfinished') return this.cold.interrupt(scans.finish(search));
+    if ('code' in found) throw errorOf(found);
+    return found;
+  };
 
   /** Builds the indexes now instead of on the first query. Takes about 0.5 µs per task. */
   prepare(): void {
@@ -208,7 +237,7 @@ export class Queries {
 
   /** Throws `INVALID` for a `cursor` that is not from this list, or for `skip` combined with a cursor. */
   tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
-    return tasksPage(this.#catalogNow(), { source: this.#source, cold: this.cold }, query, cut);
+    return tasksPage(this.#lists(), { source: this.#source, cold: this.cold }, query, cut);
   }
 
   /** Throws `INVALID` or `CONFLICT`. */
@@ -246,7 +275,7 @@ export class Queries {
     const unread = source.catalog.count({ type, unread: true });
     const summary = {
       type,
-      total: source.catalog.count({ type }),
+      total: source.catalog.countWithCold({ type }),
       ...(diverged > 0 && { diverged }),
       ...(unread > 0 && { unread }),
       ...stepSummaries(source, query),
@@ -259,12 +288,12 @@ export class Queries {
   }
 
   recipients(filter: CatalogFilter): Recipients {
-    return recipientsOf(this.#catalogNow(), filter);
+    return recipientsOf(this.#lists(), filter);
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {
     return selectedTasks(
-      () => this.#catalogNow(),
+      () => this.#lists(),
       selection,
       change,
       (task) => this.cold.shown(task).task,
@@ -300,9 +329,11 @@ export class Queries {
   }
 
   /** The lanes of the open runs. */
-  openRuns(): Lane[] {
-    const { runs } = this.#catalogNow();
-    return [...runs.types].flatMap((type) => [...runs.lanesOf(type)].filter(({ group }) => group === 'open'));
+  openRuns(): CountedLane[] {
+    const catalog = this.#catalogNow();
+    return runTypesOf(catalog)
+      .flatMap((type) => countedLanesOf(catalog, type))
+      .filter(({ group }) => group === 'open');
   }
 
   statecharts(query: Parameters<typeof statechartViews>[1]): ReturnType<typeof statechartViews> {
@@ -418,9 +449,14 @@ export class Queries {
     const state = this.#source.state();
     if (state !== this.#state) {
       this.#state = state;
-      this.#catalog = this.#statistics = this.#flows = this.#types = null;
+      this.#scans?.close();
+      this.#catalog = this.#statistics = this.#flows = this.#types = this.#scans = null;
     }
     return state;
+  }
+
+  #lists(): ListSource {
+    return { catalog: this.#catalogNow(), findCold: this.findCold };
   }
 
   #catalogNow(): Catalog {

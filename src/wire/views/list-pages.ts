@@ -40,8 +40,13 @@ export const TasksPageSchema = Described('a page of tasks', {
       described('only with `by`: the 1,000 most frequent values, the most frequent first'),
     ),
   ),
-  byStatus: CountsOf(taskStatuses, 'all tasks in memory by status, ignoring the filter'),
-  byType: Counts('all tasks in memory by type, ignoring the filter'),
+  byStatus: CountsOf(taskStatuses, 'all tasks in memory and all cold tasks by status, ignoring the filter'),
+  byType: Counts('all tasks in memory and all cold tasks by type, ignoring the filter'),
+  unlisted: Type.Optional(
+    Count(
+      'only in a view of the past: the tasks that were cold then and may match, which the list and its total leave out',
+    ),
+  ),
   archivedRuns: Type.Optional(
     Count('all runs in the archive, ignoring the filter; absent if there are none'),
   ),

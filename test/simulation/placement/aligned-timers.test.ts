@@ -53,10 +53,14 @@ test('behind calls to ever new actors, the reminders wait 10 s, and then get eve
 });
 
 test('the leader decides timers that fall due together in batches', async () => {
-  const { fleet, pass, entries } = await valueFleet({ ids: ['ada'] });
+  const { fleet, pass, entries, hostOf, join } = await valueFleet({ ids: ['ada'] });
   const count = 2 * BATCH_TIMERS - 100;
-  await fleet.submitMany(times(count).map(() => ({ type: 'unhandled', delayMs: 30 * SECOND })));
-  await pass(31 * SECOND);
+  for (const _ of times(count / 100))
+    await fleet.submitMany(times(100).map(() => ({ type: 'unhandled', delayMs: 5 * SECOND })));
+  hostOf('ada').crash();
+  await pass(6 * SECOND);
+  await join('ada');
+  await pass(5 * SECOND);
   const due = entries.flatMap(({ at, events }) =>
     events.filter(({ type }) => type === 'task.due').map(() => at),
   );

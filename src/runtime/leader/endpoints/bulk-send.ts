@@ -1,5 +1,5 @@
 /** The leader's side of `sendMany`: counts the recipients, or sends the next batch. */
-import { accepted, type Verdict } from '../../../domain/base/decision.ts';
+import { accepted, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { ConclaveError, errorOf, invalidField, problemOf } from '../../../domain/base/errors.ts';
 import { picked } from '../../../domain/base/field-tables.ts';
 import { given } from '../../../domain/base/fields.ts';
@@ -24,6 +24,8 @@ import { recipientFilter } from '../../../wire/messages/bulk-send.ts';
 import type { AnswerTo, RequestOf } from '../../../wire/operations.ts';
 import { submitterOf } from '../../../wire/subjects.ts';
 import type { CatalogFilter } from '../../reads/indexes/catalog.ts';
+import type { Recipients } from '../../reads/indexes/recipients.ts';
+import { afterSearch, searchNow } from './cold-searches.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfOutgoing, bytesOfProgress, checkSize, readOutgoing } from '../requests/read-changes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
@@ -45,58 +47,92 @@ type Answer = AnswerTo<'sendMany'>;
 export function sendMany(leader: Leader, body: RequestOf<'sendMany'>, message: Incoming): void {
   const { requestQueue, queries, options } = leader;
   const { limit = Infinity } = body;
-  const from = body.from as SendingStep | undefined;
   let sending: Sending;
   try {
     sending = readSending(leader, body, message);
-    if (body.dryRun === true) {
-      const begun = bulkSendOf(leader.state, options.ledgerNow(), sending.request);
-      if (begun.kind === 'refused') throw errorOf(begun.problem);
-      const { within, unindexed } = queries.recipients(sending.filter);
-      const matches = within(begun.value).reduce((count) => count + 1, 0);
-      const count = Math.max(0, Math.min(matches, limit - begun.value.count));
-      const answer: Answer = { count, unreached: [], ...unindexed(), isDone: true };
-      requestQueue.read(message, () => answer, false);
-      return;
-    }
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
     requestQueue.reject(message, problemOf(error));
     return;
   }
-  const { request, filter, outgoing, batchMax, bytes } = sending;
+  const progress = (): Verdict<BulkSend> => bulkSendOf(leader.state, options.ledgerNow(), sending.request);
+  const count = (): Verdict<Answer> => {
+    const begun = progress();
+    if (begun.kind === 'refused') return begun;
+    const recipients = queries.recipients(sending.filter);
+    const matches = Math.max(0, Math.min(recipients.count(begun.value), limit - begun.value.count));
+    return accepted({ count: matches, unreached: [], ...recipients.unindexed(), isDone: true });
+  };
+  const nextCold = (): TaskId[] => {
+    const begun = leader.state.coldTasks === 0 ? null : progress();
+    if (begun?.kind !== 'accepted') return [];
+    const recipients = queries.recipients(sending.filter);
+    recipients.prepare();
+    return recipients
+      .first(begun.value, batchSizeOf(sending, begun.value, body))
+      .flatMap(({ id, place }) => (place === 'cold' ? id : []));
+  };
+  if (body.dryRun === true)
+    afterSearch(leader, message, count, (counted) => {
+      if (counted.kind === 'refused') requestQueue.reject(message, counted.problem);
+      else requestQueue.read(message, () => counted.value, false);
+    });
+  else
+    afterSearch(leader, message, nextCold, (cold) =>
+      requestQueue.decide<Answer>(message, {
+        bytes: sending.bytes,
+        addresses: () => cold.map((id) => ({ id })),
+        decide: (context) => decideBatch(context, body, sending, queries.recipients(sending.filter)),
+        view: (answer) => answer,
+      }),
+    );
+}
+
+function batchSizeOf(
+  { batchMax }: Sending,
+  { count }: BulkSend,
+  { limit = Infinity }: RequestOf<'sendMany'>,
+): number {
+  return Math.max(0, Math.min(batchMax, limit - count));
+}
+
+function decideBatch(
+  context: DecisionContext,
+  body: RequestOf<'sendMany'>,
+  sending: Sending,
+  matches: Recipients,
+): Verdict<Answer> {
+  const { limit = Infinity } = body;
   const isDone = ({ next, end, count }: BulkSend): boolean => next >= end || count >= limit;
   const answerOf = (progress: BulkSend): Answer => ({
     count: progress.count,
     unreached: [...progress.unreached],
-    ...(isDone(progress) && queries.recipients(filter).unindexed()),
+    ...(isDone(progress) && matches.unindexed()),
     isDone: isDone(progress),
   });
-  requestQueue.decide<Answer>(message, {
-    bytes,
-    decide: (context): Verdict<Answer> => {
-      const sender = from && senderOf(context.state, from);
-      if (sender?.kind === 'refused') return sender;
-      const begun = bulkSendOf(context.state, context.at, request);
-      if (begun.kind === 'refused') return begun;
-      const before = begun.value;
-      if (isDone(before) && before.end > 0) return accepted(answerOf(before));
-      const { within, openUnindexed } = queries.recipients(filter);
-      const problem = body.skipUnindexed === true ? null : openUnindexed(before);
-      if (problem !== null) return { kind: 'refused', problem };
-      const size = Math.min(batchMax, limit - before.count);
-      const recipients = within(before).take(size).toArray();
-      const verdict = decideBulkSend(context, before, {
-        outgoing,
-        from,
-        isKeyed: body.idempotencyKey !== undefined,
-        recipients,
-        isLast: recipients.length < size,
-      });
-      return verdict.kind === 'refused' ? verdict : accepted(answerOf(verdict.value));
-    },
-    view: (answer) => answer,
+  const from = body.from as SendingStep | undefined;
+  const sender = from && senderOf(context.state, from);
+  if (sender?.kind === 'refused') return sender;
+  const begun = bulkSendOf(context.state, context.at, sending.request);
+  if (begun.kind === 'refused') return begun;
+  const prepared = searchNow(matches.prepare);
+  if (prepared.kind === 'refused') return prepared;
+  const before = begun.value;
+  if (isDone(before) && before.end > 0) return accepted(answerOf(before));
+  const problem = body.skipUnindexed === true ? null : matches.openUnindexed(before);
+  if (problem !== null) return { kind: 'refused', problem };
+  const size = batchSizeOf(sending, before, body);
+  const next = matches.first(before, size);
+  // The batch ends before a task that the gate has not recalled, so the cursor never passes one.
+  const cut = next.findIndex(({ place }) => place === 'cold');
+  const verdict = decideBulkSend(context, before, {
+    outgoing: sending.outgoing,
+    from,
+    isKeyed: body.idempotencyKey !== undefined,
+    recipients: cut < 0 ? next : next.slice(0, cut),
+    isLast: cut < 0 && next.length < size,
   });
+  return verdict.kind === 'refused' ? verdict : accepted(answerOf(verdict.value));
 }
 
 /** Throws `INVALID`, `CONFLICT` or `TOO_LARGE`. */

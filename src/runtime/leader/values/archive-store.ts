@@ -31,6 +31,7 @@ export interface WrittenBlock<T> {
 interface EncodedBlock<T> {
   readonly items: readonly T[];
   readonly data: Uint8Array;
+  readonly summary: string;
 }
 
 const ROW_BYTES_MAX = 32_768;
@@ -138,11 +139,10 @@ export class ArchiveStore {
     writer: RecordWriter,
     encoded: IterableIterator<EncodedBlock<T>>,
   ): Coroutine<WrittenBlock<T>[]> {
-    const { genesis } = this.#leader.state;
     const blocks: WrittenBlock<T>[] = [];
     let begun = 0;
-    yield* inLanes(encoded, LANES, function* ({ items, data }) {
-      const [position, summary] = [begun, summaryOf(genesis, rowsOf(items))];
+    yield* inLanes(encoded, LANES, function* ({ items, data, summary }) {
+      const position = begun;
       begun += 1;
       blocks[position] = { items, summary, record: yield* writer.writeRecord(data) };
     });
@@ -173,7 +173,7 @@ export class ArchiveStore {
     isRewrite: boolean,
   ): Generator<EncodedBlock<T>> {
     for (const items of groups) {
-      if (isRewrite) yield { items, data: encodeBlock(rowsOf(items)) };
+      if (isRewrite) yield this.#encoded(items);
       else yield* this.#cut(items, BLOCK_ROWS_MAX);
     }
   }
@@ -183,13 +183,25 @@ export class ArchiveStore {
     for (let from = 0; from < all.length; from += rowsMax) {
       const items = all.slice(from, from + rowsMax);
       const inflated = sumOf(items, ({ row }) => encodeRow(row).length);
-      const data = inflated > INFLATED_BYTES_MAX ? null : encodeBlock(rowsOf(items));
+      const block = inflated > INFLATED_BYTES_MAX ? null : this.#encoded(items);
       const pieces = Math.ceil(
-        data === null ? inflated / INFLATED_BYTES_MAX : data.length / this.blockBytesMax,
+        block === null
+          ? inflated / INFLATED_BYTES_MAX
+          : Math.max(block.data.length / this.blockBytesMax, block.summary.length / this.#summaryLengthMax),
       );
-      if (data !== null && (pieces === 1 || items.length === 1)) yield { items, data };
+      if (block !== null && (pieces === 1 || items.length === 1)) yield block;
       else yield* this.#cut(items, Math.ceil(items.length / pieces));
     }
+  }
+
+  #encoded<T extends Item>(items: readonly T[]): EncodedBlock<T> {
+    const rows = rowsOf(items);
+    return { items, data: encodeBlock(rows), summary: summaryOf(this.#leader.state.genesis, rows) };
+  }
+
+  /** A summary must fit into an entry and into an index record. Only one with columns can be that long. */
+  get #summaryLengthMax(): number {
+    return Math.min(this.blockBytesMax, this.#leader.options.settings.entryBytesMax) / 2;
   }
 }
 

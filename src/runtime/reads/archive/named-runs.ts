@@ -6,6 +6,8 @@ import { keyOfTask, type CatalogFilter } from '../indexes/catalog.ts';
 import { follows, type Found, type Slice } from '../paging/page.ts';
 import { mayMatchArchived } from '../../../domain/archive/searches.ts';
 
+type Listed = Pick<Task, 'ordinal'>;
+
 /** Empty for a filter without a name. Run it through `cold.complete`. */
 export function archivedByName(kept: KeptTasks, filter: CatalogFilter): Task[] {
   const { name, status } = filter;
@@ -20,22 +22,22 @@ export function archivedByName(kept: KeptTasks, filter: CatalogFilter): Task[] {
 
 /** The page that `inMemory` would give if it also had these tasks. */
 export function mergedPage(
-  inMemory: (slice: Slice) => Found<Task>,
-  archived: readonly Task[],
+  inMemory: (slice: Slice) => Found<Listed>,
+  archived: readonly Listed[],
   slice: Slice,
-): Found<Task> {
+): Found<Listed> {
   if (archived.length === 0) return inMemory(slice);
   const { skip, take, order, after } = slice;
   const found = inMemory({ ...slice, skip: 0, take: skip + take });
   // What lies behind the part of the memory that was searched belongs to a later page.
-  const isReached = ({ ordinal }: Task): boolean =>
+  const isReached = ({ ordinal }: Listed): boolean =>
     follows(ordinal, after, order) &&
     (found.next === null || !follows(ordinal, Number(found.next.after), order));
   const all = [...found.items, ...archived.filter(isReached)].sort((a, b) =>
     follows(a.ordinal, b.ordinal, order) ? 1 : -1,
   );
   const items = all.slice(skip, skip + take);
-  const end = all.length > skip + take ? keyOfTask(items.at(-1) as Task) : found.next?.after;
+  const end = all.length > skip + take ? keyOfTask(items.at(-1) as Listed) : found.next?.after;
   return {
     items,
     total: found.total === null ? null : found.total + archived.length,

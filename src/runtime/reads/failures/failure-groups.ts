@@ -90,7 +90,7 @@ export function failuresView(catalog: Catalog, query: FailuresQuery, now: number
       rejected: { count, unawaited, unlisted: count - listedCalls, isComplete },
     }),
     unlisted: total - sumOf(groups, (each) => each.rejected?.unawaited ?? each.count),
-    ...unindexedIn(catalog, choice),
+    ...unindexedIn({ catalog, findCold: () => null }, choice),
     isComplete: tasks.isComplete,
     since: choice.since ?? null,
     until: choice.until ?? null,

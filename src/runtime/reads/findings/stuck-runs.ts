@@ -6,7 +6,8 @@ import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { HOUR_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import type { Lane } from '../indexes/run-index.ts';
+import { countEnteredBy, firstEntryOf } from '../../../domain/census/census.ts';
+import { countedLanesOf, runTypesOf, type CountedLane } from '../indexes/lane-counts.ts';
 import { DETAIL_MAX, type Occurrence, type WorkSight } from './finding.ts';
 import { isPartOf } from './standing-queues.ts';
 
@@ -20,19 +21,20 @@ const EXAMINED_MAX = 100;
 
 export function stuckRuns(sight: WorkSight): Occurrence[] {
   const { catalog } = sight;
-  const rows = [...catalog.runs.types].flatMap((type) => {
-    const lanes = [...catalog.runs.lanesOf(type)];
-    const usual = Math.max(UNUSUAL_MAX, UNUSUAL_SHARE * sumOf(lanes, ({ runs }) => runs.size));
+  const rows = runTypesOf(catalog).flatMap((type) => {
+    const lanes = countedLanesOf(catalog, type);
+    const usual = Math.max(UNUSUAL_MAX, UNUSUAL_SHARE * sumOf(lanes, ({ size }) => size));
     return lanes.flatMap((lane) => stuckIn(lane, usual, sight) ?? []);
   });
   return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
 }
 
-function stuckIn(lane: Lane, usual: number, { catalog, at, queues }: WorkSight): Occurrence | null {
+function stuckIn(lane: CountedLane, usual: number, { catalog, at, queues }: WorkSight): Occurrence | null {
   if (lane.group !== 'open' || lane.label === 'scheduled') return null;
   const stuck = [];
-  let examined = 0;
-  for (const { ordinal, since } of lane.runs.from(undefined, 1)) {
+  let examined = sumOf(lane.cold, (group) => countEnteredBy(group, at - STUCK_MS));
+  if (examined > Math.min(usual, EXAMINED_MAX)) return null;
+  for (const { ordinal, since } of lane.inMemory?.runs.from(undefined, 1) ?? []) {
     if (since > at - STUCK_MS) break;
     examined += 1;
     if (examined > Math.min(usual, EXAMINED_MAX)) return null;
@@ -54,17 +56,25 @@ function stuckIn(lane: Lane, usual: number, { catalog, at, queues }: WorkSight):
     if (dueAt === null && (durable?.open ?? 0) === 0) stuck.push({ spec, since });
   }
   const [first] = stuck;
-  if (first === undefined) return null;
+  const untimed = lane.cold.filter(({ shape }) => shape.isUntimed === true);
+  const count = stuck.length + sumOf(untimed, (group) => countEnteredBy(group, at - STUCK_MS));
+  if (count === 0) return null;
+  const since = Math.min(first?.since ?? Infinity, ...untimed.map((group) => firstEntryOf(group)));
   const { type, label, states } = lane;
   const where = states.length === 0 ? label.replace('_', ' ') : `in \`${label}\``;
-  const row = { subject: type, detail: 'no timer is set', since: first.since };
-  const { id, options } = first.spec;
-  if (stuck.length === 1)
+  const row = { subject: type, detail: 'no timer is set', since };
+  if (count === 1 && first !== undefined) {
+    const { id, options } = first.spec;
     return { ...row, id, text: `\`${truncated(options?.name ?? type, DETAIL_MAX)}\` is still ${where}` };
+  }
   const filter = {
     type,
     sort: 'entered',
     ...(states[0] === undefined ? { status: label } : { state: states[0] }),
   };
-  return { ...row, filter, text: `${stuck.length} runs of \`${type}\` are still ${where}` };
+  return {
+    ...row,
+    filter,
+    text: `${count === 1 ? `a run of \`${type}\` is` : `${count} runs of \`${type}\` are`} still ${where}`,
+  };
 }

@@ -12,10 +12,9 @@ import {
   matcherOf,
   taskFilterNames,
   versionFilters,
-  type ResolvedChoice,
   type TaskFilterName,
 } from '../../../domain/tasks/filters.ts';
-import { Bitmap, countOf, select } from '../../../lib/bitmap.ts';
+import { Bitmap, countOf, select, unionWith } from '../../../lib/bitmap.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { proposalOf } from '../../../domain/fleet/event-table.ts';
@@ -29,13 +28,12 @@ import {
   type TaskStatus,
 } from '../../../domain/base/state.ts';
 import { endStatuses, taskStatuses, zeroFor } from '../../../domain/base/statuses.ts';
-import type { TasksQuery } from '../../../wire/messages/tasks.ts';
 import { pageOf, positionsIn, search, SEARCHED_MAX, type Found, type Slice } from '../paging/page.ts';
 import { Facet } from './facet.ts';
 import { FailureIndex } from '../failures/failure-index.ts';
 import { TimeRanges } from './time-ranges.ts';
 import { RunIndex, type Lane, type RunKey, type RunSort } from './run-index.ts';
-import { sortedPage, type SortedSlice } from '../paging/sorted-page.ts';
+import { sortedPage, type SortedSlice, type SortedSource } from '../paging/sorted-page.ts';
 import { FieldIndex } from './field-index.ts';
 import { groupOf } from '../../../domain/limits/scopes.ts';
 import { isCompressible } from '../../../domain/base/bytes.ts';
@@ -51,8 +49,14 @@ import { EXAMINED_AT_ONCE, RunDetails } from './run-details.ts';
 import { selectsStep } from '../../../domain/workflows/step-names.ts';
 import type { TaskInSteps } from '../../heartbeats/progress.ts';
 import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
+import { coldGroupsOf } from '../../../domain/census/census.ts';
+import type { ListedVersions } from '../../../domain/versions/task-versions.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import type { ColdList } from '../cold/cold-list.ts';
+import { matchesShape, mayMatchCold } from '../cold/column-filter.ts';
+import type { CatalogFilter } from './catalog-filter.ts';
 
-export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
+export type { CatalogFilter };
 
 /** Filters with an index. Any other filter is applied by scanning. */
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
@@ -75,6 +79,16 @@ export function ordinalIn(key: string): number | null {
 
 /** Retained tasks of one type, by status. */
 export type TypeCounts = Record<TaskStatus, number>;
+
+export interface ListParts {
+  /** Returns a task whose payload has moved as it is to be searched. */
+  readonly withPayload: (task: Task) => Task;
+  /** Null if no cold task matches. */
+  readonly cold: ColdList | null;
+}
+
+/** What the census can count. */
+type CensusFilter = Pick<CatalogFilter, 'type' | 'status' | 'onVersion' | 'startVersion'>;
 
 /** A task as the indexes have it. A compressed task is its own row. */
 interface Row {
@@ -181,46 +195,54 @@ export class Catalog {
     if (this.#proposals.isMostlyHoles) this.#proposals = new ProposalList(proposals.values());
   }
 
-  /** `withPayload` returns a task whose payload has moved as it is to be searched. */
-  tasks(filter: CatalogFilter, slice: Slice, withPayload: (task: Task) => Task = itself): Found<Task> {
-    const sets = this.#setsFor(filter);
-    if (sets === null) return { items: [], total: 0, next: null };
-    const source = {
-      sets,
-      items: { get: (ordinal: number): Task => this.taskAt(ordinal) },
-      keyOf: keyOfTask,
-    };
-    const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
-    return scan === null ? pageOf(source, slice) : search(source, scan.fits, slice, scan.costOf);
+  /** A page of the matches in memory. */
+  tasks(filter: CatalogFilter, slice: Slice): Found<Task> {
+    const found = this.page(filter, slice, { withPayload: itself, cold: null });
+    return { ...found, items: found.items.map(({ ordinal }) => this.taskAt(ordinal)) };
   }
 
-  /** The matching runs. `taskAt` gives their tasks. */
+  /** A page of the matches in memory and among the cold tasks. */
+  page(filter: CatalogFilter, slice: Slice, { withPayload, cold }: ListParts): Found<Pick<Task, 'ordinal'>> {
+    const sets = this.#setsFor(filter) ?? [new Bitmap()];
+    const source = {
+      sets: cold === null ? sets : [unionWith(sets, cold.matches.ordinals)],
+      items: { get: (ordinal: number) => ({ ordinal }) },
+      keyOf: keyOfTask,
+    };
+    const own = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
+    if (own === null) return pageOf(source, slice);
+    if (cold === null) return search(source, own.fits, slice, own.costOf);
+    const { fits, costOf } = cold.testsWith(own);
+    const found = search(source, fits, slice, costOf);
+    if (found.total !== null || countOf(sets) > SEARCHED_MAX) return found;
+    const inMemory = search({ ...source, sets }, own.fits, slice, own.costOf);
+    return { ...found, total: cold.totalWith(inMemory.total) };
+  }
+
+  /** Like `page`, of the matching runs. */
   sorted(
     filter: CatalogFilter,
     sort: RunSort,
     slice: SortedSlice,
-    withPayload: (task: Task) => Task,
+    { withPayload, cold }: ListParts,
   ): Found<RunKey> {
-    const sets = this.#setsFor(filter);
-    if (sets === null) return { items: [], total: 0, next: null };
+    const sets = this.#setsFor(filter) ?? [new Bitmap()];
     const scan = scanFor(filter, { names: scanned, storedAt: this.#stored, withPayload });
     const isCandidate = (ordinal: number): boolean => sets.every((set) => set.has(ordinal));
     const step = slice.order === 'oldest' ? 1 : -1;
     const candidates = countOf(sets);
     // To find and count a few candidates, a walk through the lanes would pass every other run.
     const areFew = candidates <= SEARCHED_MAX && candidates < this.#tasks.count / 2;
-    return sortedPage(
-      {
-        from: (after) =>
-          areFew
-            ? this.runs.sortedAmong(positionsIn(sets), { sort, step, after })
-            : this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
-        candidates,
-        fits: (ordinal) => isCandidate(ordinal) && scan?.fits(ordinal) !== false,
-        costOf: (ordinal) => (scan !== null && isCandidate(ordinal) ? scan.costOf(ordinal) : 0),
-      },
-      slice,
-    );
+    const source: SortedSource = {
+      from: (after) =>
+        areFew
+          ? this.runs.sortedAmong(positionsIn(sets), { sort, step, after })
+          : this.runs.sorted({ sort, step, after, admits: (lane) => mayHold(lane, filter) }),
+      candidates,
+      fits: (ordinal) => isCandidate(ordinal) && scan?.fits(ordinal) !== false,
+      costOf: (ordinal) => (scan !== null && isCandidate(ordinal) ? scan.costOf(ordinal) : 0),
+    };
+    return cold === null ? sortedPage(source, slice) : cold.sortedPageWith(source, slice);
   }
 
   storedAt(ordinal: number): StoredTask {
@@ -245,9 +267,15 @@ export class Catalog {
     return this.#failures as FailureIndex;
   }
 
-  /** Task counts by type and status, in the order in which the types were first seen. */
+  /** Task counts by type and status, with the cold tasks, in the order in which the types were first seen. */
   get types(): ReadonlyMap<string, Readonly<TypeCounts>> {
-    return this.#types;
+    if (this.state.coldTasks === 0) return this.#types;
+    const types = new Map(this.#types);
+    for (const { type, tasks } of this.state.coldTypes.values()) {
+      const counts = types.get(type) ?? noTasks();
+      types.set(type, { ...counts, suspended: counts.suspended + tasks });
+    }
+    return types;
   }
 
   /** The pending tasks of each group that has any, in the order in which they became pending. */
@@ -262,16 +290,30 @@ export class Catalog {
     return ordinal === undefined ? undefined : this.taskAt(ordinal);
   }
 
-  /** The number of matches of a filter whose fields all have an index. */
+  /** The number of matches in memory of a filter whose fields all have an index. */
   count(filter: CatalogFilter): number {
     const sets = this.#setsFor(filter);
     return sets === null ? 0 : countOf(sets);
   }
 
-  /** Like `count`, of the begun tasks for which this is the highest version that has run them. */
-  countRunBy(version: number, filter: CatalogFilter): number {
+  countWithCold(filter: CensusFilter): number {
+    return this.count(filter) + this.#countCold(filter);
+  }
+
+  /** The versions that any task has in this field. */
+  versions(field: keyof ListedVersions): Set<number> {
+    const cold = this.state.census
+      .values()
+      .flatMap(({ shape }) => (shape[field] === undefined ? [] : [shape[field]]));
+    return new Set([...this.details.by[field].values(), ...cold]);
+  }
+
+  /** Like `countWithCold`, of the begun tasks for which this is the highest version that has run them. */
+  countRunBy(version: number, filter: CensusFilter): number {
     const [sets, ran] = [this.#setsFor(filter), this.details.by.ranVersion.get(version)];
-    return sets === null || ran === undefined ? 0 : countOf([...sets, ran]);
+    return (
+      (sets === null || ran === undefined ? 0 : countOf([...sets, ran])) + this.#countCold(filter, version)
+    );
   }
 
   /** The matches that were submitted last, latest first. */
@@ -312,6 +354,13 @@ export class Catalog {
   /** A proposal's position, or the position that it would have. */
   placeOf(id: string): number {
     return this.#proposals.placeOf(id);
+  }
+
+  #countCold(filter: CensusFilter, ranVersion?: number): number {
+    if (!mayMatchCold(filter)) return 0;
+    return sumOf(coldGroupsOf(this.state, filter.type), ({ shape, count }) =>
+      matchesShape(shape, filter) && (ranVersion ?? shape.ranVersion) === shape.ranVersion ? count : 0,
+    );
   }
 
   #add(stored: StoredTask): void {

@@ -1,6 +1,7 @@
 /** Turns the filter of a request into the one that tasks are tested against. */
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import { coldGroupsOf } from '../../../domain/census/census.ts';
 import { withTimes, type Resolved, type TaskChoice } from '../../../domain/tasks/filters.ts';
 import { conditionsOf } from '../../../domain/tasks/where.ts';
 import { currentAnnouncement } from '../../../domain/types/known-types.ts';
@@ -27,7 +28,8 @@ export function resolveFilter<Choice extends TaskChoice & { readonly by?: string
   // The fleet forgets the announcement of a version that no agent has, so the fields of stored tasks count too.
   const announced =
     state.types.get(type)?.announcements.flatMap(({ definition }) => definition.index ?? []) ?? [];
-  const known = [...new Set([...announced, ...fields.fieldsOf(type)])];
+  const cold = coldGroupsOf(state, type).flatMap(({ shape }) => shape.index?.fields ?? []);
+  const known = [...new Set([...announced, ...fields.fieldsOf(type), ...cold])];
   if (known.length === 0)
     throw invalidField(asking, `needs an index, and the type ${type} has declared none`);
   const conditions = where === undefined ? [] : conditionsOf(where, now);

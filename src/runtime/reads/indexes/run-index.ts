@@ -50,14 +50,6 @@ interface Run extends Stay {
   lane: Lane | null;
 }
 
-export interface StateCounts {
-  open: number;
-  failed: number;
-  completed: number;
-  /** When the open instance that has been there longest entered it, or null if none is open. */
-  oldestAt: number | null;
-}
-
 interface Ordering {
   readonly sort: RunSort;
   readonly step: 1 | -1;
@@ -69,7 +61,7 @@ interface Ordering {
 export const byTime = (a: Stay, b: Stay): number => a.since - b.since || a.ordinal - b.ordinal;
 const byText = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 const byName = (a: Named, b: Named): number => byText(a.text, b.text) || a.ordinal - b.ordinal;
-const byKey = (a: RunKey, b: RunKey): number => byText(a.text, b.text) || byTime(a, b);
+export const byKey = (a: RunKey, b: RunKey): number => byText(a.text, b.text) || byTime(a, b);
 const isCurrent = ({ lane }: Run): boolean => lane !== null;
 
 export class RunIndex {
@@ -119,27 +111,6 @@ export class RunIndex {
 
   lanesOf(type: string): Iterable<Lane> {
     return this.#types.get(type)?.values() ?? [];
-  }
-
-  /** The states that have instances. An instance counts once in each of its leaf states and their ancestors. */
-  countsOf(type: string): ReadonlyMap<string, Readonly<StateCounts>> {
-    const byState = new Map<string, StateCounts>();
-    for (const lane of this.lanesOf(type)) {
-      const { group, states, runs } = lane;
-      if (group === 'cancelled') continue;
-      for (const state of withAncestors(states)) {
-        const counts = getOrMake(byState, state, () => ({
-          open: 0,
-          failed: 0,
-          completed: 0,
-          oldestAt: null,
-        }));
-        counts[group] += runs.size;
-        if (group === 'open')
-          counts.oldestAt = Math.min(counts.oldestAt ?? Infinity, enteredFirst(lane, state));
-      }
-    }
-    return byState;
   }
 
   /** The ordinals of the tasks with this name. Comparing a million names takes a few milliseconds, so they have no index. */
@@ -200,12 +171,10 @@ export class RunIndex {
   #laneOf(task: Traits): Lane {
     const { type } = task;
     const [group, states] = [groupOf(task), statesOf(task)];
-    const text = states.length === 0 ? task.status : states.join(', ');
     const lanes = getOrMake(this.#types, type, () => new Map<string, Lane>());
     return getOrMake(lanes, keyOfLane({ group, states, label: task.status }), () => {
       const runs = new SortedList<Stay, Run>(byTime, isCurrent);
-      // A cursor holds the label.
-      return { type, group, states, label: firstCharacters(text, FILTER_TEXT_MAX), runs, firstIn: new Map() };
+      return { type, group, states, label: labelOfLane(states, task.status), runs, firstIn: new Map() };
     });
   }
 
@@ -254,8 +223,13 @@ function areSameLeads(a: Run['leads'], b: Run['leads']): boolean {
   return a === b || (a?.length === b?.length && a?.every((lead, i) => lead === b?.[i]) === true);
 }
 
-function keyOfLane({ group, states, label }: Pick<Lane, 'group' | 'states' | 'label'>): string {
+export function keyOfLane({ group, states, label }: Pick<Lane, 'group' | 'states' | 'label'>): string {
   return states.length === 0 ? label : `${group} ${JSON.stringify(states)}`;
+}
+
+/** A cursor holds it, so its length is bounded. */
+export function labelOfLane(states: readonly string[], status: string): string {
+  return states.length === 0 ? status : firstCharacters(states.join(', '), FILTER_TEXT_MAX);
 }
 
 function groupOf({ status }: Traits): Lane['group'] {
@@ -270,12 +244,4 @@ function statesOf({ status, states }: Traits): readonly string[] {
 function isLaneOf(task: Traits, lane: Lane | null): boolean {
   if (lane?.group !== groupOf(task) || !areSameStates(lane.states, statesOf(task))) return false;
   return lane.states.length > 0 || lane.label === task.status;
-}
-
-function withAncestors(states: readonly string[]): Set<string> {
-  const all = new Set(states);
-  for (const state of states)
-    for (let dot = state.indexOf('.'); dot > 0; dot = state.indexOf('.', dot + 1))
-      all.add(state.slice(0, dot));
-  return all;
 }

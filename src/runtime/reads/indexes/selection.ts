@@ -36,9 +36,15 @@ import { refusalOfChoice } from '../../../domain/tasks/held-cancellations.ts';
 import { pausedFor } from '../../../domain/tasks/early-tries.ts';
 import { endStatuses } from '../../../domain/base/statuses.ts';
 import { counted } from '../../../lib/counted.ts';
-import { unindexedIn } from './task-counts.ts';
+import { scanUnindexed, unindexedIn, type ListSource } from './task-counts.ts';
+import { select } from '../../../lib/bitmap.ts';
+import type { ColdMatches } from '../cold/cold-matches.ts';
+import { coldSelectionOf, type ColdSelection } from '../cold/cold-selection.ts';
 
-export type Selection = Resolved<Omit<AnyBulkMessage, 'dryRun' | 'key'>>;
+export type Selection = Resolved<Omit<AnyBulkMessage, 'dryRun' | 'key'>> & {
+  /** For a dry run, which recalls nothing: the cold tasks among `ids`. */
+  readonly coldTasks?: readonly Task[];
+};
 
 /** How many types a dry run lists. */
 const BULK_TYPES_LISTED = 100;
@@ -95,8 +101,12 @@ interface TypeCounts {
   withUnread?: number;
 }
 
-/** Each member reads the current state. */
+/** Each member reads the current state. It may interrupt or throw like `findCold`, except right after `prepare` has returned. */
 export interface SelectedTasks {
+  /** Has the cold tasks searched. Returns how many of them the change applies to. */
+  readonly prepare: () => number;
+  /** The cold tasks that must be recalled to fill the next batch. */
+  readonly nextCold: () => readonly TaskId[];
   /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
   readonly oversizedSearch: () => Problem | null;
   /** Refuses a cancellation that must say whether its tasks clean up. Returns null otherwise. */
@@ -107,35 +117,51 @@ export interface SelectedTasks {
   readonly counts: (archived?: ReadonlyMap<string, number>) => SelectedCounts;
   /** The matching tasks that it leaves out. */
   readonly leftOut: () => LeftOutCounts;
-  /** The tasks for the next batch. */
+  /** The tasks in memory for the next batch. */
   readonly next: () => readonly TaskId[];
 }
 
 /** `read` returns a cold task with its steps, if it can. */
 export function selectedTasks(
-  catalog: () => Catalog,
+  source: () => ListSource,
   selection: Selection,
   change: BulkChange,
   read: (task: Task) => Task,
 ): SelectedTasks {
+  const catalog = (): Catalog => source().catalog;
+  const cold = (): ColdSelection => coldSelectionOf(source().findCold, selection, change);
   return {
-    oversizedSearch: () => oversizedSearch(catalog(), selection, change),
+    prepare: () => {
+      scanUnindexed(source(), selection);
+      return cold().selected?.ordinals.count ?? 0;
+    },
+    nextCold: () => {
+      const matches = cold().selected;
+      const take = matches === null ? 0 : BULK_STEP_MAX - nextSelected(catalog(), selection, change).length;
+      if (matches === null || take === 0) return [];
+      return select([matches.ordinals], { skip: 0, take, order: 'ascending' }).map(matches.idOf);
+    },
+    oversizedSearch: () => unreadPayload(cold().selected) ?? oversizedSearch(catalog(), selection, change),
     missingChoice: () =>
       change === 'cancel'
         ? (refusalOfChoice(catalog().state, selected(catalog(), selection, change), selection)?.problem ??
           null)
         : null,
-    counts: (archived = new Map()) => countSelected(catalog(), selection, change, { archived, read }),
-    openUnindexed: () => openUnindexed(catalog(), selection),
-    leftOut: () => ({ ...countLeftOut(catalog(), selection, change), ...unindexedIn(catalog(), selection) }),
+    counts: (archived = new Map()) =>
+      countSelected(catalog(), selection, change, { archived, read, cold: cold().selected }),
+    openUnindexed: () => openUnindexed(source(), selection),
+    leftOut: () => ({
+      ...countLeftOut(catalog(), selection, change, cold()),
+      ...unindexedIn(source(), selection),
+    }),
     next: () => nextSelected(catalog(), selection, change),
   };
 }
 
-function openUnindexed(catalog: Catalog, selection: Selection): Problem | null {
+function openUnindexed(source: ListSource, selection: Selection): Problem | null {
   const { status = 'open', skipUnindexed } = selection;
   if (skipUnindexed === true || endStatuses.some((each) => each === status)) return null;
-  const { unindexed = 0 } = unindexedIn(catalog, { ...selection, status });
+  const { unindexed = 0 } = unindexedIn(source, { ...selection, status });
   return refusalOfUnindexed(unindexed);
 }
 
@@ -148,16 +174,23 @@ export function refusalOfUnindexed(unindexed: number): Problem | null {
   );
 }
 
+function unreadPayload(cold: ColdMatches | null): Problem | null {
+  const ordinal = cold?.unsure.first() ?? null;
+  return cold === null || ordinal === null ? null : refusalToSearch(cold.idOf(ordinal));
+}
+
+function refusalToSearch(id: TaskId): Problem {
+  const message = `cannot select for a change, since the payload of task ${id} is in the value stream; list the tasks with this search, and give their ids`;
+  return invalid([{ field: 'search', message }]);
+}
+
 function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkChange): Problem | null {
   const costOf = searchCostOf(selection);
   if (costOf === null) return null;
   const { search, error: _error, ...rest } = selection;
   let [tasks, characters] = [0, 0];
   for (const task of candidates(catalog, rest, change)) {
-    if (search !== undefined && needsRead(task.spec.payload)) {
-      const message = `cannot select for a change, since the payload of task ${task.spec.id} is in the value stream; list the tasks with this search, and give their ids`;
-      return invalid([{ field: 'search', message }]);
-    }
+    if (search !== undefined && needsRead(task.spec.payload)) return refusalToSearch(task.spec.id);
     tasks += 1;
     characters += costOf(task);
     if (tasks <= SEARCHED_IN_VAIN_MAX && characters <= BULK_CHARACTERS_MAX) continue;
@@ -171,10 +204,19 @@ function countSelected(
   catalog: Catalog,
   selection: Selection,
   change: BulkChange,
-  { archived, read }: { readonly archived: ReadonlyMap<string, number>; readonly read: (task: Task) => Task },
+  {
+    archived,
+    read,
+    cold,
+  }: {
+    readonly archived: ReadonlyMap<string, number>;
+    readonly read: (task: Task) => Task;
+    readonly cold: ColdMatches | null;
+  },
 ): SelectedCounts {
   const byType = new Map<string, TypeCounts>();
   for (const [type, count] of archived) byType.set(type, { type, count, actors: 0 });
+  for (const [type, counts] of cold?.byType ?? []) byType.set(type, { type, ...counts });
   const add = (stored: StoredTask): void => {
     const type = typeOf(stored);
     const counts = getOrMake(byType, type, (): TypeCounts => ({ type, count: 0, actors: 0 }));
@@ -232,13 +274,18 @@ function sparedActorTest(catalog: Catalog): (stored: StoredTask) => boolean {
   };
 }
 
-function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange): LeftOutCounts {
+function countLeftOut(
+  catalog: Catalog,
+  selection: Selection,
+  change: BulkChange,
+  cold: ColdSelection,
+): LeftOutCounts {
   if (change === 'retry') return selection.now === true ? {} : countUnretried(catalog, selection);
   const skippedActors = sparesActors(selection)
-    ? countSpared(catalog, selection, change, sparedActorTest(catalog))
+    ? cold.skippedActors + countSpared(catalog, selection, change, sparedActorTest(catalog))
     : 0;
   const skippedInstances = sparesInstances(selection, change)
-    ? countSpared(catalog, selection, change, needsCancelEvent)
+    ? cold.skippedInstances + countSpared(catalog, selection, change, needsCancelEvent)
     : 0;
   const skipped =
     skippedActors + skippedInstances + (change === 'delete' ? countUndeleted(catalog, selection) : 0);
@@ -404,6 +451,7 @@ function* candidates(
   catalog: Catalog,
   {
     ids,
+    coldTasks = [],
     all: _all,
     force = false,
     cleanup: _cleanup,
@@ -427,9 +475,10 @@ function* candidates(
       for (const task of catalog.each({ ...filter, type, status: 'failed' }))
         if (task.spec.refused?.type === filter.type) yield task;
   }
-  for (const task of new Set(
-    ids?.map((id) => keptOrLatest(catalog.state, latestIdOf(catalog.state, id as TaskId))),
-  )) {
+  for (const task of new Set([
+    ...(ids ?? []).map((id) => keptOrLatest(catalog.state, latestIdOf(catalog.state, id as TaskId))),
+    ...coldTasks,
+  ])) {
     if (
       task !== undefined &&
       statusesOf(

@@ -5,6 +5,7 @@ import { indexOf, type StoredIndexValue, type TaskIndex } from '../../../domain/
 import { unindexedFor } from '../../../domain/tasks/filters.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
 import { COUNT_GROUPS_MAX, type TasksPage } from '../../../wire/views/list-pages.ts';
+import type { FindCold } from '../cold/cold-matches.ts';
 import type { Catalog, CatalogFilter } from './catalog.ts';
 
 /** Throws `INVALID` for what a count cannot do. */
@@ -17,15 +18,22 @@ export function checkCount(query: TasksQuery): void {
   if (other !== undefined) throw invalidField(other, 'cannot be combined with a count');
 }
 
-/** `archived`: the matches that a list would add to those in memory. */
+/** The tasks in memory, and the cold ones. */
+export interface ListSource {
+  readonly catalog: Catalog;
+  readonly findCold: FindCold;
+}
+
+/** `archived`: the matches that a list would add to those. */
 export function countTasks(
-  catalog: Catalog,
+  { catalog, findCold }: ListSource,
   filter: CatalogFilter,
   by?: string,
   archived: readonly Task[] = [],
 ): Pick<TasksPage, 'total' | 'groups'> {
-  const counts = new Map<StoredIndexValue, number>();
-  let total = 0;
+  const cold = findCold({ filter, by });
+  const counts = new Map<StoredIndexValue, number>(cold?.byValue);
+  let total = cold?.ordinals.count ?? 0;
   const add = (index: TaskIndex | undefined): void => {
     total += 1;
     if (by === undefined) return;
@@ -40,8 +48,18 @@ export function countTasks(
 }
 
 /** For a filter with `where`: how many tasks match the rest of it, and lack the fields. A text search has no bound here, so it is left out. */
-export function unindexedIn(catalog: Catalog, filter: CatalogFilter): { readonly unindexed?: number } {
+export function unindexedIn(source: ListSource, filter: CatalogFilter): { readonly unindexed?: number } {
+  const rest = unjudgedBy(filter);
+  return rest === null ? {} : { unindexed: countTasks(source, rest).total ?? 0 };
+}
+
+/** Has the cold tasks searched for `unindexedIn`. */
+export function scanUnindexed({ findCold }: ListSource, filter: CatalogFilter): void {
+  const rest = unjudgedBy(filter);
+  if (rest !== null) findCold({ filter: rest });
+}
+
+function unjudgedBy(filter: CatalogFilter): CatalogFilter | null {
   const rest = unindexedFor(filter);
-  if (rest === null) return {};
-  return { unindexed: countTasks(catalog, { ...rest, search: undefined, error: undefined }).total ?? 0 };
+  return rest && { ...rest, search: undefined, error: undefined };
 }

@@ -5,7 +5,9 @@ import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview
 import type { WorkSight } from '../findings/finding.ts';
 import { isTypeOfActors } from '../indexes/actor-types.ts';
 import type { Catalog } from '../indexes/catalog.ts';
-import { oldestIn, type Lane } from '../indexes/run-index.ts';
+import { countedLanesOf, firstEntryIn, runTypesOf } from '../indexes/lane-counts.ts';
+import type { Lane } from '../indexes/run-index.ts';
+import { coldGroupsOf } from '../../../domain/census/census.ts';
 
 type RunRow = OverviewView['runs'][number];
 
@@ -15,11 +17,11 @@ const STATES_SHOWN = 4;
 export function runRows({ state, catalog, diverged }: WorkSight): RunRow[] {
   // The overview does not wait for the index of steps.
   const hasSteps = catalog.buildDetails();
-  const rows = Array.from(catalog.runs.types, (type) => {
-    const lanes = [...catalog.runs.lanesOf(type)];
+  const rows = runTypesOf(catalog).map((type) => {
+    const lanes = countedLanesOf(catalog, type);
     const count = (group: Lane['group']): number =>
-      sumOf(lanes, (lane) => (lane.group === group ? lane.runs.size : 0));
-    const open = lanes.filter(({ group }) => group === 'open').sort((a, b) => b.runs.size - a.runs.size);
+      sumOf(lanes, (lane) => (lane.group === group ? lane.size : 0));
+    const open = lanes.filter(({ group }) => group === 'open').sort((a, b) => b.size - a.size);
     return { type, lanes: open, open: count('open'), failed: count('failed'), completed: count('completed') };
   });
   return rows
@@ -33,13 +35,13 @@ export function runRows({ state, catalog, diverged }: WorkSight): RunRow[] {
       isMachine: state.statecharts.has(row.type),
       ...(isTypeOfActors(catalog, row.type) && { isActor: true }),
       oldestAt: lanes.reduce<number | null>(
-        (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
+        (at, lane) => Math.min(at ?? Infinity, firstEntryIn(lane)),
         hasSteps ? failingSince(catalog, row.type) : null,
       ),
-      states: lanes.slice(0, STATES_SHOWN).map(({ label, states, runs }) => ({
+      states: lanes.slice(0, STATES_SHOWN).map(({ label, states, size }) => ({
         label,
         state: states[0] ?? null,
-        runs: runs.size,
+        runs: size,
       })),
     }));
 }
@@ -50,12 +52,16 @@ function failingSince({ details }: Catalog, type: string): number | null {
   return first;
 }
 
-function busiestSteps({ details }: Catalog, type: string): Pick<RunRow, 'steps'> {
-  const steps = details.steps
-    .groupsOf(type)
-    .flatMap(({ step, status, runs }) =>
-      step === null || status !== 'suspended' ? [] : { step, runs: runs.size },
-    )
-    .sort((a, b) => b.runs - a.runs || (a.step < b.step ? -1 : 1));
+function busiestSteps({ details, state }: Catalog, type: string): Pick<RunRow, 'steps'> {
+  const counts = new Map<string, number>();
+  const add = (step: string | null, runs: number): void => {
+    if (step !== null) counts.set(step, (counts.get(step) ?? 0) + runs);
+  };
+  for (const { step, status, runs } of details.steps.groupsOf(type))
+    if (status === 'suspended') add(step, runs.size);
+  for (const { steps, count } of coldGroupsOf(state, type)) for (const step of steps) add(step, count);
+  const steps = Array.from(counts, ([step, runs]) => ({ step, runs })).sort(
+    (a, b) => b.runs - a.runs || (a.step < b.step ? -1 : 1),
+  );
   return steps.length === 0 ? {} : { steps: steps.slice(0, STATES_SHOWN) };
 }

@@ -17,6 +17,8 @@ export interface SortedSource {
   readonly fits: (ordinal: number) => boolean;
   /** The characters that `fits` reads. */
   readonly costOf: (ordinal: number) => number;
+  /** `from` may lack runs that follow this one of its keys, so a page ends there. */
+  readonly end?: RunKey | undefined;
 }
 
 /** A run's key in a cursor. `runKeyIn` parses it. */
@@ -35,16 +37,21 @@ export function runKeyIn(key: string): RunKey | null {
   }
 }
 
-export function sortedPage(source: SortedSource, { skip, take, after }: SortedSlice): Found<RunKey> {
+export function sortedPage(
+  source: SortedSource,
+  { skip, take, after }: SortedSlice,
+  total = totalOf(source),
+): Found<RunKey> {
   const { fitting, stoppedAt } = searched(source, after, { skip, wanted: skip + take + 1 });
   const items = fitting.slice(skip, skip + take);
   const last = fitting.length > skip + take ? items.at(-1) : stoppedAt;
   const next =
     last === undefined ? null : { after: keyOfRun(last), skip: Math.max(0, skip - fitting.length) };
-  return { items, total: totalOf(source), next };
+  return { items, total, next };
 }
 
-function totalOf(source: SortedSource): number | null {
+/** Null if there are too many runs to count. */
+export function totalOf(source: SortedSource): number | null {
   if (source.candidates > SEARCHED_MAX) return null;
   const { fitting, stoppedAt } = searched(source, undefined, { skip: Infinity, wanted: source.candidates });
   return stoppedAt === undefined ? fitting.length : null;
@@ -52,7 +59,7 @@ function totalOf(source: SortedSource): number | null {
 
 /** `stoppedAt`: the last run that was examined, if a limit ended the search. */
 function searched(
-  { from, fits, costOf }: SortedSource,
+  { from, fits, costOf, end }: SortedSource,
   after: RunKey | undefined,
   { skip, wanted }: { readonly skip: number; readonly wanted: number },
 ): { readonly fitting: readonly RunKey[]; readonly stoppedAt?: RunKey } {
@@ -63,7 +70,8 @@ function searched(
     cost += costOf(key.ordinal);
     if (fits(key.ordinal) && fitting.push(key) >= wanted) break;
     const countMax = fitting.length > skip ? SEARCHED_MAX : SEARCHED_IN_VAIN_MAX;
-    if (count >= countMax || cost >= SEARCHED_CHARACTERS_MAX) return { fitting, stoppedAt: key };
+    if (count >= countMax || cost >= SEARCHED_CHARACTERS_MAX || key === end)
+      return { fitting, stoppedAt: key };
   }
   return { fitting };
 }

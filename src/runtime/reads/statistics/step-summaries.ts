@@ -3,6 +3,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
+import { coldGroupsOf, firstEntryOf } from '../../../domain/census/census.ts';
 import { inMergedOrder } from '../../../lib/merged-order.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import {
@@ -53,6 +54,12 @@ export function stepSummaries(
 
 function countCurrent(catalog: Catalog, type: string, version: number | undefined, tallyOf: TallyOf): void {
   const { steps, failing, by } = catalog.details;
+  for (const group of coldGroupsOf(catalog.state, type))
+    if ((version ?? group.shape.onVersion) === group.shape.onVersion)
+      for (const tally of group.steps.map(tallyOf)) {
+        tally.waiting += group.count;
+        tally.oldestAt = Math.min(tally.oldestAt, firstEntryOf(group));
+      }
   const ofVersion = version === undefined ? null : by.onVersion.get(version);
   if (ofVersion === undefined) return;
   for (const { step, status, runs } of steps.groupsOf(type)) {

@@ -18,7 +18,6 @@ export function versionSummaries(
   members: Iterable<Seen>,
 ): Pick<TypeSummary, 'versions' | 'versionsTotal'> {
   const { catalog } = source;
-  const { by } = catalog.details;
   const agents = handlersOfAgents(type, members);
   const remaining = remainingByVersion(catalog, type, agents);
   // An agent begins new tasks on its highest handler, so that handler is in use even without tasks.
@@ -29,16 +28,16 @@ export function versionSummaries(
     ...new Set([
       ...agents.flat(),
       ...remaining.keys(),
-      ...by.onVersion.values(),
-      ...by.startVersion.values(),
+      ...catalog.versions('onVersion'),
+      ...catalog.versions('startVersion'),
     ]),
   ]
     .sort((a, b) => b - a)
     .map((version) => ({
       version,
       agents: agents.filter((each) => each.includes(version)).length,
-      open: catalog.count({ type, onVersion: version, status: 'open' }),
-      openStarted: catalog.count({ type, startVersion: version, status: 'open' }),
+      open: catalog.countWithCold({ type, onVersion: version, status: 'open' }),
+      openStarted: catalog.countWithCold({ type, startVersion: version, status: 'open' }),
       completed: catalog.count({ type, onVersion: version, status: 'completed' }),
       failed: catalog.count({ type, onVersion: version, status: 'failed' }),
       remaining: remaining.get(version) ?? 0,
@@ -84,7 +83,7 @@ function remainingByVersion(
   agents: readonly (readonly number[])[],
 ): Map<number, number> {
   const remaining = new Map<number, number>();
-  for (const ran of catalog.details.by.ranVersion.values()) {
+  for (const ran of catalog.versions('ranVersion')) {
     const count =
       catalog.countRunBy(ran, { type, status: 'open' }) + catalog.countRunBy(ran, { type, status: 'failed' });
     for (const version of new Set([ran, ...agents.map((each) => chooseVersion(each, ran) ?? ran)]))

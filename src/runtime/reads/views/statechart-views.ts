@@ -8,6 +8,7 @@ import {
   type StatechartView,
 } from '../../../wire/views/statecharts.ts';
 import type { Catalog } from '../indexes/catalog.ts';
+import { countsByState } from '../indexes/lane-counts.ts';
 
 const parsed = new WeakMap<ChartVersion, ChartGraph | null>();
 
@@ -25,7 +26,7 @@ export function statechartViews(catalog: Catalog, { type, version }: Statecharts
     stored.shape === undefined ? null : parseShape(stored.shape),
   );
   const states: NonNullable<StatechartView['states']>[number][] = [];
-  for (const [state, { oldestAt, ...counts }] of catalog.runs.countsOf(type)) {
+  for (const [state, { oldestAt, ...counts }] of countsByState(catalog, type)) {
     if (states.push({ state, ...counts, ...(oldestAt !== null && { oldestAt }) }) === COUNTED_STATES_MAX)
       break;
   }

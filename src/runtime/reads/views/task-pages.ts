@@ -5,7 +5,7 @@ import { needsRead } from '../../../domain/base/stored-value.ts';
 import { basesOf } from '../../../domain/cold/bases.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { resolveFilter } from '../indexes/resolve-filter.ts';
-import { checkCount, countTasks, unindexedIn } from '../indexes/task-counts.ts';
+import { checkCount, countTasks, unindexedIn, type ListSource } from '../indexes/task-counts.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
@@ -13,7 +13,7 @@ import type { TaskView } from '../../../wire/views/views.ts';
 import type { TasksPage } from '../../../wire/views/list-pages.ts';
 import { progressOf, runningStepsOf, unfinishedSteps } from '../../heartbeats/progress.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
-import { keyOfTask, ordinalIn, type Catalog } from '../indexes/catalog.ts';
+import { keyOfTask, ordinalIn, type CatalogFilter, type ListParts } from '../indexes/catalog.ts';
 import { shownPage, sliceOf, type Cut } from '../paging/cursor.ts';
 import type { Found, Slice } from '../paging/page.ts';
 import type { QueriesSource } from '../queries-source.ts';
@@ -25,6 +25,9 @@ import type { FoundRuns, ListedRun } from '../archive/archive-page.ts';
 import { archivedByName, mergedPage } from '../archive/named-runs.ts';
 import { mayTryEarly } from '../../../domain/tasks/early-tries.ts';
 import { WAITS_SHOWN } from '../../../domain/workflows/waits.ts';
+import { ColdList, sortedSearchOf } from '../cold/cold-list.ts';
+import type { ColdSearch } from '../cold/cold-matches.ts';
+import { countColdCandidates } from '../cold/column-filter.ts';
 
 interface PageParts {
   readonly source: QueriesSource;
@@ -57,7 +60,7 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
 }
 
 export function tasksPage(
-  catalog: Catalog,
+  lists: ListSource,
   { source, cold }: PageParts,
   query: TasksQuery,
   cut: Cut,
@@ -68,20 +71,26 @@ export function tasksPage(
     if (problem !== undefined && coreBytesOf(stored) > 0) throw errorOf(problem);
     return task;
   };
-  const { preview, sort } = query;
+  const [{ catalog, findCold }, { preview, sort }] = [lists, query];
   checkCount(query);
   const filter = resolveFilter(catalog, query, source.ledgerNow());
-  const counts = { ...unindexedIn(catalog, filter), ...countsOf(catalog.state) };
+  const counts = { ...unindexedIn(lists, filter), ...countsOf(catalog.state), ...unlistedIn(source, filter) };
   const archived = sort === undefined ? archivedByName(cold.kept, filter) : [];
   if (query.count === true)
-    return { tasks: [], next: null, ...countTasks(catalog, filter, query.by, archived), ...counts };
-  const taskAt = (ordinal: number): Task =>
-    archived.find((each) => each.ordinal === ordinal) ?? catalog.taskAt(ordinal);
+    return { tasks: [], next: null, ...countTasks(lists, filter, query.by, archived), ...counts };
+  const partsFor = (search: ColdSearch): ListParts => {
+    const matches = findCold(search);
+    return { withPayload: searched, cold: matches && new ColdList(matches, filter, cold.kept, searched) };
+  };
   const page = <T extends { readonly ordinal: number }>(
     found: Found<T>,
     { order }: Pick<Slice, 'order'>,
     keyOf: (item: T) => string,
+    parts: ListParts,
   ): TasksPage => {
+    const rows = parts.cold?.tasksAmong(found.items);
+    const taskAt = (ordinal: number): Task =>
+      rows?.get(ordinal) ?? archived.find((each) => each.ordinal === ordinal) ?? catalog.taskAt(ordinal);
     const view = ({ ordinal }: T): TaskView => shownTask(taskAt(ordinal), source, cold, preview);
     const near = catalog.state.packs.size === 0 ? found : withinReach(found, taskAt, keyOf);
     const { items, next } = shownPage(near, { order, cut, view, keyOf });
@@ -89,11 +98,13 @@ export function tasksPage(
   };
   if (sort === undefined) {
     const slice = sliceOf(query, ordinalIn);
-    const found = mergedPage((part) => catalog.tasks(filter, part, searched), archived, slice);
-    return page(found, slice, keyOfTask);
+    const parts = partsFor({ filter });
+    const found = mergedPage((part) => catalog.page(filter, part, parts), archived, slice);
+    return page(found, slice, keyOfTask, parts);
   }
   const slice = sliceOf(query, runKeyIn);
-  return page(catalog.sorted(filter, sort, slice, searched), slice, keyOfRun);
+  const parts = partsFor(sortedSearchOf(filter, sort, slice));
+  return page(catalog.sorted(filter, sort, slice, parts), slice, keyOfRun, parts);
 }
 
 export function archivePage(
@@ -121,6 +132,12 @@ function countsOf({
     byType: Object.fromEntries(counts.tasksByType),
     ...(archivedRuns > 0 && { archivedRuns }),
   };
+}
+
+/** The blocks of a past state may be gone, so its lists have only the tasks that were in memory. */
+function unlistedIn({ isPast, state }: QueriesSource, filter: CatalogFilter): Pick<TasksPage, 'unlisted'> {
+  const unlisted = isPast === true ? countColdCandidates(state(), filter) : 0;
+  return unlisted > 0 ? { unlisted } : {};
 }
 
 /** Shortens a page whose cold tasks would need too much of the value stream. */
