@@ -490,6 +490,8 @@ export interface UserStreamFacts extends StreamTraits {
   readonly first: number;
   readonly last: number;
   readonly retention: string;
+  /** The time of the answer, on the clock that dates the stream's messages. */
+  readonly now: number;
 }
 
 export interface StreamGap {
@@ -520,6 +522,8 @@ export interface StreamReader {
   lastBefore(ageMs: number): Promise<number | StreamTrouble>;
   /** Resolves as soon as there are messages, and otherwise within seconds. It passes silently over those that have been removed. */
   read(after: number): Promise<StreamBatch | StreamTrouble>;
+  /** Makes the `read` that waits, or else the next one, resolve within a quarter of a second. It may be called at any time. */
+  hurry(): void;
   /** How many matching messages follow this sequence. */
   count(after: number): Promise<number | StreamTrouble>;
   /** Also ends a `read` that waits. */

@@ -1,5 +1,7 @@
 /** Words the progress of a source, for the status and for explanations. */
+import { counted } from './counted.ts';
 import { grouped } from './grouped.ts';
+import { sumOf } from './sum.ts';
 
 interface MissedSequences {
   readonly version: number;
@@ -14,6 +16,8 @@ interface SourceProgress {
   readonly lag: number | null;
   readonly refused: number;
   readonly skipped?: number;
+  readonly passed?: readonly { readonly count: number }[] | undefined;
+  readonly lost?: readonly { readonly count: number }[] | undefined;
   readonly missed?: readonly MissedSequences[] | undefined;
 }
 
@@ -25,6 +29,8 @@ export function sourceText({
   lag,
   refused,
   skipped,
+  passed,
+  lost,
   missed = [],
 }: SourceProgress): string {
   const parts = [
@@ -35,6 +41,11 @@ export function sourceText({
     parts.push(lag === 0 ? 'caught up' : `${grouped(lag)} ${lag === 1 ? 'message' : 'messages'} behind`);
   if (refused > 0) parts.push(`${grouped(refused)} refused`);
   if (skipped !== undefined) parts.push(`${grouped(skipped)} skipped`);
+  if (passed !== undefined)
+    parts.push(
+      `${grouped(sumOf(passed, ({ count }) => count))} passed for ${counted(passed.length, 'recipient')}`,
+    );
+  if (lost !== undefined) parts.push(`${grouped(sumOf(lost, ({ count }) => count))} lost`);
   return [...parts, ...missed.map(missedText)].join(', ');
 }
 

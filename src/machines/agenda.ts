@@ -10,6 +10,7 @@
  */
 import { ACTOR_MESSAGE, ACTOR_WAIT_MS, LATE_ACTOR_MS } from '../domain/base/actor-tasks.ts';
 import { given } from '../domain/base/fields.ts';
+import { inTimeOrder } from '../runtime/agent/workflows/time-order.ts';
 import type { DelayedActor, MailboxMessage } from '../wire/messages/workflows.ts';
 import { longWaitUntil } from './catch-up.ts';
 import type { ActorMessage } from './effects.ts';
@@ -24,11 +25,17 @@ const PENDING_PAUSE_MS = 250;
 
 type Subject = { readonly timer: StoredTimer } | { readonly message: MailboxMessage };
 
+export interface AgendaWait {
+  readonly wakeAt: number | undefined;
+  /** That time has passed, and its timer waits for a source. */
+  readonly isHeld?: true;
+}
+
 export type NextInput =
   /** `overtaken`: a late actor for which this event has not waited long enough to be sure of their order. */
   | (Subject & { readonly time: StepTime; readonly overtaken?: StoredActor })
   /** Nothing can be taken before this time, or before a new message. */
-  | { readonly wakeAt: number | undefined };
+  | AgendaWait;
 
 interface Item {
   readonly subject: Subject;
@@ -56,6 +63,8 @@ export interface AgendaOptions {
   readonly messages: readonly MailboxMessage[];
   /** Every message up to this ledger time is known. */
   readonly knownUntil: number;
+  /** The instance's sources have delivered what was published before this ledger time. */
+  readonly deliveredUntil?: number | undefined;
   readonly delayedActors: readonly DelayedActor[];
   /** If false, everything is taken in the order of ledger times. */
   readonly waitsForActors: boolean;
@@ -73,8 +82,9 @@ export class Agenda {
 
   constructor(options: AgendaOptions) {
     this.#options = options;
-    this.#unread = new Set(options.messages);
-    this.#events = eventsIn(options.messages);
+    const messages = inTimeOrder(options.messages);
+    this.#unread = new Set(messages);
+    this.#events = eventsIn(messages);
     this.#delayed = new Map(options.delayedActors.map((each) => [each.key, each]));
   }
 
@@ -101,7 +111,7 @@ export class Agenda {
   }
 
   next(stored: StoredMachine): NextInput {
-    const { knownUntil, waitsForActors } = this.#options;
+    const { knownUntil, waitsForActors, deliveredUntil = Infinity } = this.#options;
     const [message, timer] = [this.firstUnread, earliest(stored.timers)];
     // A timer after `knownUntil` must wait, since an earlier message may have been stored since then.
     const isDue = timer !== undefined && timer.at <= (message?.at ?? knownUntil);
@@ -117,6 +127,7 @@ export class Agenda {
     let wakeAt = first === oldest ? 0 : first.at;
     for (const actor of actors.values()) wakeAt = Math.max(wakeAt, this.#endOfWait(first, actor));
     if (wakeAt > knownUntil) return { wakeAt };
+    if ('timer' in first.subject && first.at > deliveredUntil) return { wakeAt: first.at, isHeld: true };
     const overtaken = actors.size === 0 ? undefined : this.#overtakenBy(first, stored, actors);
     return { time: this.#timeOf(first, oldest), ...first.subject, ...(overtaken && { overtaken }) };
   }

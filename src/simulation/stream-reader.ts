@@ -13,6 +13,7 @@ import type { UserStream, UserStreams } from './user-streams.ts';
 
 const LATENCY_MS = 1;
 const IDLE_MS = 2_000;
+const HURRIED_MS = 100;
 const MESSAGES_MAX = 1_000;
 
 export function simulatedReader(
@@ -22,6 +23,7 @@ export function simulatedReader(
   { stream: name, subjects }: WantedStream,
 ): StreamReader {
   let isClosed = false;
+  let isHurried = false;
   let wake: (() => void) | undefined;
   let previous: { readonly stream: UserStream; readonly scanned: number } | undefined;
 
@@ -53,9 +55,10 @@ export function simulatedReader(
       const done = (): void => {
         listeners.delete(done);
         clock.clearTimeout(timer);
+        if (wake === done) wake = undefined;
         resolve();
       };
-      const timer = clock.setTimeout(done, IDLE_MS);
+      const timer = clock.setTimeout(done, isHurried ? HURRIED_MS : IDLE_MS);
       listeners.add(done);
       wake = done;
     });
@@ -64,7 +67,14 @@ export function simulatedReader(
     describe: () =>
       ask(
         ({ created, first, last }) =>
-          ({ kind: 'stream', created, first, last, retention: 'limits' }) as const,
+          ({
+            kind: 'stream',
+            created,
+            first,
+            last,
+            retention: 'limits',
+            now: Math.floor(streams.world.wallNow),
+          }) as const,
       ),
     lastBefore: (ageMs) =>
       ask(
@@ -75,7 +85,12 @@ export function simulatedReader(
     read: async (after) => {
       const stream = streams.byName.get(name);
       if (stream !== undefined && stream.last <= after && !isClosed) await change(stream);
+      isHurried = false;
       return ask((found) => batchAfter(found, after));
+    },
+    hurry: () => {
+      if (!isHurried && wake !== undefined) clock.setTimeout(wake, HURRIED_MS);
+      isHurried = true;
     },
     count: (after) => ask((stream) => matching(stream, after).length),
     close: () => {

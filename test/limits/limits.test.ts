@@ -18,6 +18,7 @@ const unmeasured = {
     'requests and subscriptions that wait',
     'messages from tasks that are [delayed]',
     'events of a callback that wait',
+    '[failed or diverged ones]',
   ],
   'follow from settings; see full-fleet.test.ts and small-ledger.test.ts': ['ledger size', 'snapshot size'],
   'need more tasks than a small fleet has': ['a bulk change by', 'tasks that one request of `lowerVersion`'],

@@ -12,6 +12,7 @@ import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
 import { permissions } from './permissions.ts';
 import { python } from './python.ts';
+import { sources } from './sources.ts';
 import { tasks } from './tasks.ts';
 import { undos } from './undos.ts';
 import { values } from './values.ts';
@@ -27,6 +28,7 @@ export const mutants: readonly Mutant[] = [
   ...cancellation,
   ...undos,
   ...messages,
+  ...sources,
   ...approvals,
   ...permissions,
   ...python,

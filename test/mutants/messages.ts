@@ -232,8 +232,8 @@ export const messages: readonly Mutant[] = [
   {
     breaks: 'a source continues in another stream of the same name',
     file: 'src/sdk/sources/cursor.ts',
-    find: 'created !== this.created',
-    replace: 'false',
+    find: 'created === this.created',
+    replace: 'true',
     tests: of('sources/stops', 'a replaced stream stops it, however long the new one is'),
   },
   {

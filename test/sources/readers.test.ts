@@ -101,7 +101,13 @@ describe.concurrent.each([
     await site.create();
     const { created, subjects = [`${site.name}.>`], ...empty } = await ask(site, 'describe');
     expect(subjects).toEqual([`${site.name}.>`]);
-    expect(empty).toEqual({ kind: 'stream', first: 1, last: 0, retention: 'limits' });
+    expect(empty).toEqual({
+      kind: 'stream',
+      first: 1,
+      last: 0,
+      retention: 'limits',
+      now: expect.any(Number),
+    });
     for (const subject of ['a', 'b', 'c']) await site.publish(subject);
     await site.trim(2);
     expect(await ask(site, 'describe')).toMatchObject({ created, first: 3, last: 3 });
@@ -132,6 +138,18 @@ describe.concurrent.each([
     for (const subject of ['a.1', 'a.1.2', 'b.1.2', 'b', 'c']) await site.publish(subject);
     expect(await ask(site, 'count', 0)).toBe(2);
     expect(await sequencesOf(site, 0, 5)).toEqual([1, 3]);
+  });
+
+  test('a hurried read ends without a message, and says how far nothing matches', async (context) => {
+    const site = await open(context, ['a']);
+    await site.create();
+    await site.publish('b');
+    const read = site.reader.read(1);
+    site.reader.hurry();
+    await site.settle(read);
+    await site.publish('b');
+    site.reader.hurry();
+    expect(await sequencesOf(site, 1, 2)).toEqual([]);
   });
 
   test('reads a long stream in order, and a close ends a read that waits', async (context) => {

@@ -52,6 +52,7 @@ export function taskBytes(task: Task): number {
   if (task.unfinished !== undefined) bytes += valueBytes({ unfinished: task.unfinished });
   if (task.reduced !== undefined) bytes += valueBytes({ reduced: task.reduced });
   if (task.routedBy !== undefined) bytes += valueBytes({ routedBy: task.routedBy });
+  if (task.routedAt !== undefined) bytes += valueBytes({ routedAt: task.routedAt });
   if ((task.addedTags ?? task.inheritedTags) !== undefined)
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
   if (task.logs !== undefined) bytes += logBytes(task);

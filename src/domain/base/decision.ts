@@ -86,6 +86,10 @@ export interface DecisionContext extends Announcements {
 export interface SourceKeeper {
   /** Why the source must wait for the work that it has caused, or null. */
   refusalOfBacklog(context: DecisionContext, source: string): Refusal | null;
+  /** Call with the verdict on each commit of a source, once its events are emitted. */
+  noteCommit(task: Task, refusal: Refusal | null): void;
+  /** Whether the latest commit of its running attempt was refused because the fleet is full. */
+  lacksRoom(source: string): boolean;
   /** Call before `limit` drops these tasks. */
   noteDrops(ids: readonly TaskId[], limit: string): void;
 }

@@ -218,6 +218,8 @@ interface EventFields extends FeatureEventFields {
     /** The source whose route has submitted it. */
     readonly routedBy?: string;
     /** See `Task`. */
+    readonly routedAt?: number;
+    /** See `Task`. */
     readonly ownOptions?: readonly string[];
     readonly defaultExpiresMs?: number;
   };

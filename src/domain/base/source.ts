@@ -4,6 +4,9 @@ import type { ActorRole } from './actor-tasks.ts';
 /** After this many refused messages in a row, a source stops. */
 export const REFUSED_IN_ROW_MAX = 100;
 
+/** A source passes the messages of at most this many failed or diverged recipients. It waits for any further one. */
+export const PASSED_RECIPIENTS_MAX = 100;
+
 export interface AnnouncedSource {
   /** Also the type of its task. */
   readonly name: string;
@@ -38,6 +41,12 @@ export function routeCause(
 export function sequenceInCause(cause: string): number | undefined {
   const sequence = Number(cause.split(' ')[1]);
   return Number.isSafeInteger(sequence) ? sequence : undefined;
+}
+
+/** The stream's time in a `routeCause`. */
+export function timeInCause(cause: string): number | undefined {
+  const time = Number(cause.split(' ')[2]);
+  return Number.isFinite(time) ? time : undefined;
 }
 
 /** The name becomes one token of a subject. */

@@ -52,6 +52,11 @@ export function decideSeekSource(
       `the agents name different streams for source ${name} (${nameList(streams)}); finish the deployment first`,
     );
   const position = typeof to === 'number' ? to - 1 : to;
+  const isOtherStream =
+    (streams[0] ?? source.stream) !== source.stream ||
+    (source.stop?.cause === 'replaced' && typeof to !== 'number');
+  for (const { key, count } of isOtherStream ? (source.passed ?? []) : [])
+    context.emit({ type: 'source.restored', id: name, key, lost: count });
   context.emit({ type: 'source.moved', id: name, stream: streams[0] ?? source.stream, position, ...asked });
   if (taskOfSource(state, name)?.status === 'failed') {
     context.emit({ type: 'task.retried', id: source.task, ...asked });

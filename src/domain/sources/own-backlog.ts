@@ -3,6 +3,7 @@
  * pending tasks and unread messages take a quarter and have shrunk within 30 s. If they do not shrink, they may be waiting for a later
  * message of the stream, so the source goes on. Tasks that a rate limit holds need no such message, so they count as shrinking.
  */
+import { present } from '../../lib/assert.ts';
 import { byteSize } from '../../lib/byte-size.ts';
 import { grouped } from '../../lib/grouped.ts';
 import { taskBytes } from '../base/bytes.ts';
@@ -16,6 +17,7 @@ import { costOf, countedScopeOf } from '../limits/scopes.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { delayedBytes } from '../messages/messages-model.ts';
 import { waitRefusal } from './commits.ts';
+import { committedPosition } from './sources-model.ts';
 
 const FULL_SHARE = 0.8;
 const OWN_SHARE = 0.25;
@@ -40,6 +42,8 @@ interface Survey {
 
 interface Measured extends Survey {
   readonly at: number;
+  /** Of the source. */
+  readonly position: number;
   readonly fullness: number;
   /** Null if the backlog is below its share. One that has just reached its share is given the time to shrink. */
   readonly shrunkAt: number | null;
@@ -73,25 +77,35 @@ export class OwnBacklogs {
   #measure({ state, settings, at }: DecisionContext, source: string, fullness: number): Measured {
     const last = this.#bySource.get(source);
     if (last !== undefined && at - last.at < stale.ms && fullness - last.fullness < stale.growth) return last;
-    const survey = surveyOf(state, source, at, last?.at ?? at);
+    const survey = surveyOf(state, source, at, last ?? { at, position: 0 });
+    const position = committedPosition(present(state.sources.get(source), 'source ', source)) ?? 0;
     const isLarge =
       Math.max(survey.bytes / settings.keptBytesMax, survey.tasks / settings.tasksMax) >= OWN_SHARE;
     const isShrinking = last === undefined || survey.isThrottled || survey.remaining < last.earlier;
     const shrunkAt = isShrinking ? at : (last.shrunkAt ?? at);
-    const measured = { ...survey, at, fullness, shrunkAt: isLarge ? shrunkAt : null };
+    const measured = { ...survey, at, position, fullness, shrunkAt: isLarge ? shrunkAt : null };
     this.#bySource.set(source, measured);
     return measured;
   }
 }
 
-function surveyOf(state: FleetState, source: string, now: number, previousAt: number): Survey {
+function surveyOf(
+  state: FleetState,
+  source: string,
+  now: number,
+  previous: Pick<Measured, 'at' | 'position'>,
+): Survey {
   const { tasks, backlogs } = state;
   const survey: Survey = { bytes: 0, tasks: 0, items: 0, earlier: 0, remaining: 0, isThrottled: false };
-  const add = (at: number, bytes: number): void => {
+  // A message counts with its time in the stream, so only its sequence tells when it was routed.
+  const add = (
+    bytes: number,
+    { at, sequence }: { at: number; sequence?: never } | { at?: never; sequence: number },
+  ): void => {
     survey.bytes += bytes;
     survey.items += 1;
-    if (at < now) survey.earlier += 1;
-    if (at < previousAt) survey.remaining += 1;
+    if (at === undefined || at < now) survey.earlier += 1;
+    if (at === undefined ? sequence <= previous.position : at < previous.at) survey.remaining += 1;
   };
   for (const task of tasks.uncompressed()) {
     if (task.endedAt !== null) continue;
@@ -99,10 +113,10 @@ function surveyOf(state: FleetState, source: string, now: number, previousAt: nu
     // The size of a task includes its mailbox.
     const isNew = task.status === 'pending' && task.attempt === 0;
     const isOwn = task.status === 'pending' && task.routedBy === source;
-    if (isOwn) add(task.submittedAt, 0);
+    if (isOwn) add(0, { at: task.submittedAt });
     for (const message of task.durable?.mailbox.values() ?? [])
       if (message.kind === 'sent' && message.routed?.source === source)
-        add(message.at, isNew || isOwn ? 0 : valueBytes(message));
+        add(isNew || isOwn ? 0 : valueBytes(message), { sequence: message.routed.sequence });
     if (survey.items === before) continue;
     survey.oldest ??= task.spec.id;
     if (task.status === 'pending') survey.tasks += 1;
@@ -111,7 +125,8 @@ function surveyOf(state: FleetState, source: string, now: number, previousAt: nu
   }
   for (const { messages } of backlogs.values())
     for (const message of messages)
-      if (message.routed?.source === source) add(message.at, delayedBytes(message));
+      if (message.routed?.source === source)
+        add(delayedBytes(message), { sequence: message.routed.sequence });
   return survey;
 }
 

@@ -18,14 +18,16 @@ export const stopCodes = {
 export type StopCause = keyof typeof stopCodes;
 
 /**
- * The field that the refusal of a commit names if the cause is a pause, the wait for a wider version, or a position that is not the stored
- * one. The message of `holder` is a task's id.
+ * The field that the refusal of a commit names if the cause is a pause, a full fleet, the wait for a wider version, a position that is not the stored
+ * one, or a second reading that no recipient needs. The message of `holder` is a task's id.
  */
 export const refusalFields = {
   paused: 'source.pause',
   awaited: 'source.skipsAdded',
   moved: 'source.after',
   holder: 'source.holder',
+  reread: 'source.reread',
+  room: 'source.room',
 } as const;
 
 export interface SourceProblem<Cause> {

@@ -1,7 +1,7 @@
 /** How events change sources, and their invariants. */
 import { present } from '../../lib/assert.ts';
 import type { Feature } from '../base/feature.ts';
-import { isSourceTask } from '../base/source.ts';
+import { isSourceTask, PASSED_RECIPIENTS_MAX } from '../base/source.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { ranVersion } from '../versions/task-versions.ts';
@@ -14,7 +14,7 @@ import { introducedIn } from '../../migrations/old-formats.ts';
 export const sourcesFeature: Feature<'sources'> = {
   apply: {
     'source.advanced': (state, event) => {
-      const { id, after, stream, created, position, refusedInRow, lastRead, group } = event;
+      const { id, after, stream, created, position, refusedInRow, lastRead, group, deliveredUntil } = event;
       const stored = present(state.sources.get(id), 'source ', id);
       const { lastRead: _, origin: earlier, departure: __, group: ___, ...source } = stored;
       // An old event may name no origin. After a seek, its keys derive from the stream that it has found.
@@ -28,7 +28,7 @@ export const sourcesFeature: Feature<'sources'> = {
         position,
         refusedInRow,
         refused,
-        ...given({ origin, lastRead, skipped, group }),
+        ...given({ origin, lastRead, skipped, group, deliveredUntil }),
         ...absenceAfterCommit(stored, event, ranVersion(state.tasks.peek(source.task) ?? {})),
       });
     },
@@ -58,6 +58,30 @@ export const sourcesFeature: Feature<'sources'> = {
       update(state, id, { departure: { version, ...given({ wait, sharesVersion }) } }),
     'source.defined': (state, { id, definitions }) => update(state, id, { definitions }),
     'source.removed': (state, { id }) => void state.sources.delete(id),
+    'source.fed': ({ sources }, { id, feeds }) => {
+      const { feeds: _, ...source } = present(sources.get(id), 'source ', id);
+      sources.set(id, { ...source, ...(feeds.length > 0 && { feeds }) });
+    },
+    'source.passed': (state, { id, recipient }) => {
+      const { passed = [] } = present(state.sources.get(id), 'source ', id);
+      const index = passed.findIndex(({ key }) => key === recipient.key);
+      update(state, id, { passed: index < 0 ? [...passed, recipient] : passed.with(index, recipient) });
+    },
+    'source.restored': (state, { id, key, lost: count }) => {
+      const { passed = [], ...source } = present(state.sources.get(id), 'source ', id);
+      const { first, last } = present(
+        passed.find((each) => each.key === key),
+        'passed recipient ',
+        key,
+      );
+      const others = passed.filter((each) => each.key !== key);
+      const lost = [...(source.lost ?? []), { key, first, last, count }].slice(-PASSED_RECIPIENTS_MAX);
+      state.sources.set(id, {
+        ...source,
+        ...(others.length > 0 && { passed: others }),
+        ...(count > 0 && { lost }),
+      });
+    },
   },
   checkState: ({ sources, tasks, format }, check) => {
     for (const { name, task: id, created, position, stop, group } of sources.values()) {
@@ -87,6 +111,7 @@ export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): 
   const name = spec.type;
   const { stream = null, created = null, position = null, since = at, refused = 0 } = sources.get(name) ?? {};
   const { origin, lastRead, skipped, departure, missed, group, definitions } = sources.get(name) ?? {};
+  const { deliveredUntil, feeds, passed, lost } = sources.get(name) ?? {};
   sources.set(name, {
     name,
     task: spec.id,
@@ -98,6 +123,7 @@ export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): 
     refused,
     stop: null,
     ...given({ origin, lastRead, skipped, departure, missed, group, definitions }),
+    ...given({ deliveredUntil, feeds, passed, lost }),
   });
 }
 

@@ -1,7 +1,8 @@
 /** The position of each source. It is stored by name and not in a task, so that it survives whatever happens to the task. */
 import { defineModel } from '../base/feature-model.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
-import type { Asked } from '../base/request-fields.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { Address, Asked } from '../base/request-fields.ts';
 import { column, rowOf } from '../base/rows.ts';
 import type { AnnouncedDefinition } from '../base/source.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -63,6 +64,33 @@ interface MissedRange {
   readonly last: number;
 }
 
+/** The source has sent messages to this type, most recently as this version. */
+export interface FedType {
+  readonly type: string;
+  readonly version: number;
+}
+
+/** Messages of one recipient that a source has left in its stream. */
+export interface PassedMessages {
+  /** The recipient's `backlogKeyOf`. */
+  readonly key: string;
+  /** The sequences of the first and the last. */
+  readonly first: number;
+  readonly last: number;
+  readonly count: number;
+}
+
+/** See `passed-recipients.ts`. `count` leaves out the messages that have been delivered since. */
+export interface PassedRecipient extends PassedMessages {
+  /** The addresses under which `route` has named it. Never empty. */
+  readonly addresses: readonly Address[];
+  /** The recipient has its messages up to this sequence, and up to this ledger time. */
+  readonly position: number;
+  readonly deliveredUntil: number;
+  /** It has neither failed nor diverged, so the source reads its messages again. */
+  readonly isReady?: true;
+}
+
 export interface StoredSource extends SourceVersions {
   readonly name: string;
   /** The only task that may advance it. It may have ended, or have been dropped. */
@@ -93,6 +121,13 @@ export interface StoredSource extends SourceVersions {
   readonly missed?: readonly MissedRange[];
   /** The Raft group of the stream, as of the latest commit. */
   readonly group?: string;
+  /** See `delivered-until.ts`. */
+  readonly deliveredUntil?: number;
+  /** The types whose timers wait for it. None of these three lists is empty. */
+  readonly feeds?: readonly FedType[];
+  readonly passed?: readonly PassedRecipient[];
+  /** The latest passed messages that it has not found again, oldest first. */
+  readonly lost?: readonly PassedMessages[];
 }
 
 /** What one commit does to the position. */
@@ -111,6 +146,16 @@ export interface SourceAdvance {
   readonly group?: string;
   /** Whether it passes a message of a subject that the awaited version has added. Absent if the agent does not look for those. */
   readonly skipsAdded?: boolean;
+  /** Every later message was published at this ledger time or after it. Only from an agent with the feature `streamTimes`. */
+  readonly deliveredUntil?: number;
+}
+
+/** A commit as the agent reports it. Both fields come only with `deliveredUntil`. */
+export interface SourceCommit extends SourceAdvance {
+  /** Ledger time minus the time of the stream's server. */
+  readonly offsetMs?: number;
+  /** The position stays. The commit has all messages of these passed recipients after one sequence, and up to another. */
+  readonly reread?: { readonly keys: readonly string[]; readonly after: number; readonly position: number };
 }
 
 /** `id` is the source's name. The submission of its first task creates a source. */
@@ -129,11 +174,27 @@ export interface SourceEvents {
   /** Replaces `definitions`. */
   'source.defined': { readonly id: string; readonly definitions: readonly SeenDefinition[] };
   'source.removed': { readonly id: string } & Asked;
+  /** Replaces `feeds`. */
+  'source.fed': { readonly id: string; readonly feeds: readonly FedType[] };
+  /** Replaces the recipient with the same key. */
+  'source.passed': { readonly id: string; readonly recipient: PassedRecipient };
+  /** The source no longer passes this recipient. `lost` of its messages were not delivered. */
+  'source.restored': { readonly id: string; readonly key: string; readonly lost: number };
 }
 
 export interface SourcesState {
   /** By name. A record outlasts the agents that announced it. */
   readonly sources: Map<string, StoredSource>;
+}
+
+function sourceEvent(what: string) {
+  return {
+    about: 'source',
+    kind: null,
+    format: formatFor.streamTimes,
+    describe: ({ id }: { readonly id: string }) =>
+      ({ tone: 'plain', text: `source ${id} ${what}`, detail: null }) as const,
+  } as const;
 }
 
 export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
@@ -177,6 +238,9 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         detail: null,
       }),
     },
+    'source.fed': sourceEvent('feeds other types'),
+    'source.passed': sourceEvent('keeps the messages of a recipient in its stream'),
+    'source.restored': sourceEvent('no longer passes a recipient'),
     'source.moved': { about: 'source', kind: 'source.moved', says: 'was moved to another position' },
     'source.removed': { about: 'source', kind: 'source.removed', says: 'was removed' },
   },
@@ -202,21 +266,26 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         missed: column.added(),
         group: column.added(),
         definitions: column.added(),
+        deliveredUntil: column.added(),
+        feeds: column.added(),
+        passed: column.added(),
+        lost: column.added(),
       }),
       copy: 'shared',
     }),
   },
 });
 
-/** A commit that only moves the source to a copy of its stream, or records a new group, leaves the position as it is. */
+/** A commit that only moves the source to a copy of its stream, or records a new group or a time, leaves the position as it is. */
 export function continuesPosition(source: StoredSource, advance: SourceAdvance): boolean {
   const isCopy = advance.created !== (source.created ?? advance.created);
   const hasNewGroup = advance.group !== undefined && advance.group !== source.group;
+  const mayStay = hasNewGroup || advance.deliveredUntil !== undefined;
   const step = advance.position - (advance.after ?? -1);
   return (
     advance.after === committedPosition(source) &&
     advance.stream === (source.stream ?? advance.stream) &&
-    (isCopy ? advance.origin !== undefined && step >= 0 : step > 0 || (step === 0 && hasNewGroup))
+    (isCopy ? advance.origin !== undefined && step >= 0 : step > 0 || (step === 0 && mayStay))
   );
 }
 

@@ -56,6 +56,7 @@ export const taskFields = {
   payloadDigest: { stored: 'added', reduced: 'derived', successor: 'derived', retry: 'keep' },
   reduced: { stored: 'added', reduced: 'derived', successor: 'drop', retry: 'keep' },
   routedBy: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
+  routedAt: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
   hookedFailures: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
   isDeletedAtEnd: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },
   typeApproval: { stored: 'added', reduced: 'drop', successor: 'drop', retry: 'keep' },

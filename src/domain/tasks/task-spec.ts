@@ -88,6 +88,8 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly keySeed?: string;
   /** The source whose route has submitted it. */
   readonly routedBy?: string;
+  /** The time of the stream's message that starts it. */
+  readonly routedAt?: number;
   /**
    * The options that its submitter gave, which win over its type's defaults; `all` if those have been applied. Default: the options in
    * which it differs from the fleet's defaults. It is not part of a digest.

@@ -11,6 +11,7 @@ import { inheriting } from './inherit-carried.ts';
 import { DEFAULT_PRIORITY, type TaskOptionValues } from './options.ts';
 import { storedOptionsIn, type StoredOptions } from './stored-options.ts';
 import type { DefaultedSpec, TaskRequest } from './task-spec.ts';
+import type { Attachments } from '../base/message-fields.ts';
 import { withSubmitter } from '../base/submitter.ts';
 import type { CarriedFields } from '../base/carried.ts';
 
@@ -86,11 +87,13 @@ export function identityIn(options: TaskOptionValues): string | undefined {
 
 /** The task that a message starts has the name and `once` of its message, and takes no other option of its identity from its type. */
 export function startedByMessage<Payload>(
-  message: CarriedFields & Pick<TaskRequest, 'submitter'> & { readonly once?: true },
+  message: CarriedFields & Pick<Attachments, 'submitter' | 'routed'> & { readonly once?: true },
   task: TaskRequest<Payload>,
 ): TaskRequest<Payload> {
   const start = message.once === true ? { ...task, options: { ...task.options, once: true } } : task;
-  const request = withSubmitter(inheriting(message, start), message.submitter);
+  const routedAt = message.routed?.at;
+  const dated = routedAt === undefined ? start : { routedAt, ...start };
+  const request = withSubmitter(inheriting(message, dated), message.submitter);
   if (start.own === 'all') return request;
   return { ...request, own: [...new Set([...ownOptionsOf(start), ...identityOptions])] };
 }

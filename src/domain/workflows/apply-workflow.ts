@@ -251,7 +251,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
   const message = {
     kind: 'sent',
     number,
-    at: arrivalTime(state, state.at),
+    at: event.routed?.at ?? arrivalTime(state, state.at),
     type,
     data,
     ...copiedFields('mailbox', event),
@@ -333,7 +333,8 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   noteCleanupWaits(state, durable);
   if (state.format >= introducedIn.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
-  const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
+  const isTimeUp = (wake.at ?? Infinity) <= state.at && wake.isHeld !== true;
+  const isDue = isTimeUp || durable.late !== undefined || missedCleanup;
   if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);
 }
 

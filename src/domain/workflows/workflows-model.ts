@@ -28,6 +28,8 @@ export interface WakeCondition {
   readonly idleMs?: number;
   /** A step pauses between two tries, and its next try may come early: see `tasks/early-tries.ts`. */
   readonly isRetry?: true;
+  /** `at` has passed, and the timer waits for a source: see `sources/delivered-until.ts`. */
+  readonly isHeld?: true;
 }
 
 export interface NamedValue<Value> {

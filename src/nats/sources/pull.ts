@@ -8,8 +8,9 @@ import { statusOf } from '../bus/message.ts';
 import { positionOf } from '../streams/delivery.ts';
 
 export const NANOSECONDS = 1_000_000;
-const HEARTBEAT_MS = 1_000;
-const EXPIRES_MS = 2_200;
+/** A pull cannot be cancelled, and only a heartbeat shows how far a filter has looked. So both are short. */
+const HEARTBEAT_MS = 100;
+const EXPIRES_MS = 250;
 const SILENCE_MS = 3_000;
 const MESSAGES_MAX = 1_000;
 const BYTES_MIN = 4 * 1024 ** 2;

@@ -28,8 +28,8 @@ import { coversSubject } from '../../lib/subject-filter.ts';
 import { safeFilters, traitsOf } from './stream-traits.ts';
 
 const REQUEST_MS = 3_000;
-/** A read goes on for this long while it gets only unwanted messages. */
-const UNWANTED_MS = 1_000;
+/** A read goes on for this long while it gets no wanted message. */
+const IDLE_MS = 2_000;
 /** The server removes a consumer that has not been pulled from for this long. */
 const INACTIVE_MS = 30_000;
 
@@ -78,6 +78,7 @@ class NatsStreamReader implements StreamReader {
   /** Of a consumer. One is enough, unless the account has no tier for that. */
   #replicas = 1;
   #isClosed = false;
+  #isHurried = false;
 
   constructor(link: Link, wanted: WantedStream) {
     this.#link = link;
@@ -91,7 +92,9 @@ class NatsStreamReader implements StreamReader {
     const [state, config] = [objectAt(body, 'state'), objectAt(body, 'config')];
     const [first, last] = [numberAt(state, 'first_seq'), numberAt(state, 'last_seq')];
     const [created, retention] = [body['created'], config['retention']];
-    if (first === null || last === null || typeof created !== 'string' || typeof retention !== 'string')
+    const now = Date.parse(String(body['ts']));
+    const hasNumbers = first !== null && last !== null && !Number.isNaN(now);
+    if (!hasNumbers || typeof created !== 'string' || typeof retention !== 'string')
       return this.#trouble('its description is malformed');
     // Without a leader every replica answers, however far behind it is.
     const { leader, raft_group: group } = objectAt(body, 'cluster');
@@ -99,15 +102,22 @@ class NatsStreamReader implements StreamReader {
       return this.#trouble('it has no leader');
     this.#info = body;
     const identity = { created, ...(typeof group === 'string' && { group }) };
-    return { kind: 'stream', ...identity, first: Math.max(1, first), last, retention, ...traitsOf(body) };
+    return {
+      kind: 'stream',
+      ...identity,
+      first: Math.max(1, first),
+      last,
+      retention,
+      now,
+      ...traitsOf(body),
+    };
   }
 
   async lastBefore(ageMs: number): Promise<number | StreamTrouble> {
     const stream = await this.describe();
     if (stream.kind === 'trouble') return stream;
     // Only the server's own clock can be compared with the times of its messages.
-    const time = Date.parse(String(this.#info['ts'])) - ageMs;
-    if (Number.isNaN(time)) return this.#trouble('its description is malformed');
+    const time = stream.now - ageMs;
     if (stream.first > stream.last || Date.parse(String(objectAt(this.#info, 'state')['last_ts'])) <= time)
       return stream.last;
     this.#drop();
@@ -129,6 +139,7 @@ class NatsStreamReader implements StreamReader {
     if ('kind' in consumer) return consumer;
     const isContinued = consumer.hasAnswered;
     const messages = await this.#pullMatching(consumer);
+    this.#isHurried = false;
     const { scanned, pending, fault } = consumer;
     if (messages.length === 0 && fault !== null) {
       // The bus can attribute a missing permission only to a request of its own.
@@ -141,6 +152,10 @@ class NatsStreamReader implements StreamReader {
     if (scanned === after && after < (numberAt(objectAt(this.#info, 'state'), 'last_seq') ?? 0)) this.#drop();
     const gaps = consumer.facts.hasFilter ? undefined : consumer.gaps.splice(0);
     return { kind: 'batch', messages, scanned, pending, isContinued, ...given({ gaps }) };
+  }
+
+  hurry(): void {
+    this.#isHurried = true;
   }
 
   async count(after: number): Promise<number | StreamTrouble> {
@@ -168,13 +183,15 @@ class NatsStreamReader implements StreamReader {
   }
 
   async #pullMatching(consumer: PullConsumer): Promise<StreamMessage[]> {
-    if (!consumer.facts.isWider) return consumer.pull();
     const { subjects } = this.#wanted;
-    const until = performance.now() + UNWANTED_MS;
+    const until = performance.now() + IDLE_MS;
     for (;;) {
       const all = await consumer.pull();
-      const matching = all.filter(({ subject }) => subjects.some((each) => coversSubject(each, subject)));
-      if (matching.length > 0 || all.length === 0 || performance.now() >= until) return matching;
+      const matching = consumer.facts.isWider
+        ? all.filter(({ subject }) => subjects.some((each) => coversSubject(each, subject)))
+        : all;
+      const isOver = this.#isHurried || consumer.fault !== null || performance.now() >= until;
+      if (matching.length > 0 || isOver) return matching;
     }
   }
 

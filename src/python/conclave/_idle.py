@@ -52,7 +52,8 @@ def rest(journal: _Resting, missing: Recorded | None) -> None:
         return journal.outbox.flush_soon()
     until = min((journal.cancellation.end_time(each, each.until) for each in work.waiting), default=math.inf)
     until = min(until, journal.cancellation.next_answer_deadline)
-    wait_ms = until - journal.attempt.now()
+    is_held = journal.mailbox.held_at == until
+    wait_ms = math.inf if is_held else until - journal.attempt.now()
     is_draining = journal.attempt.link.is_draining
     is_idle = work.is_idle and not journal.cancellation.needs_mail
     # Nothing would wake a suspended task for one of asyncio's timers, so the task keeps a slot, here or elsewhere.
@@ -79,11 +80,19 @@ def rest(journal: _Resting, missing: Recorded | None) -> None:
     delay = min(wait_ms / 1000 if wait_ms > 0 else _TICK, _TICK if is_delayed and is_brief else math.inf)
     if linger > 0:
         delay = min(delay, linger + 0.001, _TICK)
-    if (needs_mail or is_delayed) and delay > _MAIL_POLL:
+    if is_held:
+        turns.call_later(_TICK, _look_again, journal)
+    elif (needs_mail or is_delayed) and delay > _MAIL_POLL:
         turns.call_later(_MAIL_POLL, journal.on_news)
     elif delay < math.inf:
         turns.call_later(min(delay, 86_400), turns.tick, min(delay, _TICK) if is_idle else 0)
     return None
+
+
+def _look_again(journal: _Resting) -> None:
+    """The leader sends no notice when a source has caught up."""
+    journal.mailbox.is_current = False
+    journal.turns.tick(_TICK if journal.work.is_idle else 0)
 
 
 def stall(journal: _Resting, missing: Recorded) -> None:
@@ -117,6 +126,8 @@ def _suspension(journal: _Resting, until: float) -> Suspended:
     }
     if until < math.inf:
         wake["at"] = until
+    if journal.mailbox.held_at == until:
+        wake["isHeld"] = True
     if any(each.can_wake_early for each in waiting):
         wake["isRetry"] = True
     changes = _described_waits(journal)

@@ -19,6 +19,7 @@ The journal's parts do not import it: each declares what it needs as a protocol.
 
 import asyncio
 import itertools
+import math
 from collections.abc import Callable
 from typing import Any
 
@@ -352,6 +353,9 @@ class Journal:
         """Gives a place to the earliest new outcome. Results of steps in a row share a commit."""
         work, now = self.work, self.attempt.now()
         due_at, due = self._due_waits.earliest(now, is_cancelled=self.attempt.cancellation is not None)
+        self.mailbox.held_at = None
+        if due is not None and due_at > self.mailbox.delivered_until and self._races_message(due):
+            self.mailbox.held_at, due_at, due = due_at, math.inf, None
         for operation, end in list(work.finished.items()):
             if end.at > due_at or self.is_ending or (work.ordered and not end.is_stored_first):
                 break
@@ -372,6 +376,12 @@ class Journal:
             self._order(due, wait_end)
         else:
             self.turns.schedule()
+
+    def _races_message(self, due: Operation) -> bool:
+        """Whether it is a timer beside an open `receive`, which waits for the task's sources."""
+        if self.attempt.cancellation is not None or due.kind == "step" or due.arrival(self.mailbox) is not None:
+            return False
+        return any(each.kind == "receive" for each in self.work.waiting)
 
     def _order(self, operation: Operation, end: End) -> None:
         if self._undos.takes_end(operation, end):

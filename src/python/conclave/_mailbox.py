@@ -2,6 +2,7 @@
 
 import asyncio
 import contextvars
+import math
 from collections.abc import Callable
 
 from ._attempt import Attempt, Stale
@@ -16,6 +17,9 @@ class Mailbox:
         self._on_error = on_error
         #: Ledger time up to which it has every message.
         self.complete_until = attempt.assigned_at
+        #: Ledger time up to which it has what the task's sources deliver, and that of a due timer which is later.
+        self.delivered_until = attempt.delivered_until
+        self.held_at: float | None = None
         #: The number of the latest message, once the attempt has fetched any.
         self.shown: int | None = None
         #: The leader will tell of the next message, and has told of none since the last fetch.
@@ -40,6 +44,17 @@ class Mailbox:
                 self.ends[each["key"]] = each
             elif each["kind"] == "started":
                 self.starts[each["key"]] = each
+        if any("routed" in each for each in messages):
+            self._sort()
+
+    def _sort(self) -> None:
+        """A message from a source counts with its time in the stream. It mirrors `inTimeOrder` in TypeScript."""
+        latest: dict[str | None, float] = {}
+        times: dict[int, float] = {}
+        for number, each in self._sent.items():
+            source = each["routed"]["source"] if "routed" in each else None
+            times[number] = latest[source] = max(each["at"], latest.get(source, 0))
+        self._sent = dict(sorted(self._sent.items(), key=lambda item: times[item[0]]))
 
     def oldest(self, types: list[str] | None) -> Sent | None:
         return next((each for each in self._sent.values() if types is None or each["type"] in types), None)
@@ -68,13 +83,14 @@ class Mailbox:
         # News that comes during the fetch clears this again.
         self.is_current = True
         try:
-            reply = await attempt.fetch_messages(self.shown or attempt.durable.get("shown", 0))
+            reply = await attempt.fetch_messages(self.shown or attempt.durable.get("shown", 0), self.held_at)
         except (Stale, ConclaveError) as error:
             self._on_error(error)
             return
         messages = reply["page"]["messages"]
         self._add(messages)
         self.shown = messages[-1]["number"] if messages else self.shown
+        self.delivered_until = reply.get("deliveredUntil", math.inf)
         self.is_current &= reply.get("isWatched", False) or not messages
         self.complete_until = max(self.complete_until, reply.get("now", 0), asked_at)
         attempt.heard_time(self.complete_until)

@@ -63,11 +63,17 @@ class _Stored(TypedDict):
     large: NotRequired[Json]
 
 
+class Routing(TypedDict):
+    source: str
+    sequence: int
+
+
 class Sent(_Stored):
     kind: Literal["sent"]
     type: str | None
     data: NotRequired[Any]
     isRequest: NotRequired[bool]
+    routed: NotRequired[Routing]
 
 
 class ChildEnd(_Stored):
@@ -104,6 +110,7 @@ class Fetched(TypedDict):
     page: Page
     now: NotRequired[float]
     isWatched: NotRequired[bool]
+    deliveredUntil: NotRequired[float]
 
 
 class CleanupNotice(TypedDict):
@@ -148,6 +155,7 @@ class Failure(TypedDict):
 
 
 class Assignment(TypedDict, total=False):
+    deliveredUntil: float
     id: Required[str]
     attempt: Required[int]
     attemptToken: int
@@ -239,6 +247,7 @@ class Wake(TypedDict):
     children: Literal["any", "none"]
     at: NotRequired[float]
     isRetry: NotRequired[Literal[True]]
+    isHeld: NotRequired[Literal[True]]
 
 
 class NamedOperation(TypedDict):

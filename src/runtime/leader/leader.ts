@@ -95,7 +95,7 @@ export class Leader {
   readonly #feed: Feed;
   #failureLog: FailureLog | undefined;
   readonly #ownStarts = new OwnStarts(this);
-  readonly #sources: LeaderSources = new LeaderSources(this);
+  readonly sources: LeaderSources;
   readonly #electorates: LateElectorates;
   readonly #formatWatch: FormatWatch;
   readonly #hangWatch: HangWatch;
@@ -109,6 +109,7 @@ export class Leader {
     const { state } = options.replica;
     this.samples = new SampleWatch(this, state);
     this.voters = new VoterWatch(this, state);
+    this.sources = new LeaderSources(this, state, () => this.#alarm.set());
     this.committer = new Committer({
       ...options,
       onApplied: (event) => this.#applied(event),
@@ -152,6 +153,7 @@ export class Leader {
       ...this.#announcements,
       ...this.values.recalls,
       liveness: this.liveness,
+      sourceHolds: this.sources.holds,
       reachableFormat: () => reachableFormat(this.context()),
       onHigherTerm: () => this.verify(),
     });
@@ -231,7 +233,7 @@ export class Leader {
       coldPayloadOf: this.values.payloads.take,
       archive: this.archiver,
       capacityQueue: this.capacityWatch.queue,
-      sources: this.#sources,
+      sources: this.sources,
       mailboxWaits: this.#mailboxWaits,
       onceNames: this.workHealth.onceNames,
       droppedFailures: this.workHealth.droppedFailures,
@@ -372,6 +374,7 @@ export class Leader {
       state: this.state,
       isAwaited: this.waits.isAwaited,
       archive: this.archiver,
+      sourceHolds: this.sources.holds,
       openAt: () => this.committer.at,
       onRing: () => this.#runTimers(),
     });
@@ -396,7 +399,7 @@ export class Leader {
     this.values.observe(event);
     this.archiver.observe(event);
     this.#ownStarts.observe(event);
-    this.#sources.observe(event);
+    this.sources.observe(event);
     this.samples.observe(event);
     this.voters.observe(event);
     this.#hangWatch.observe(event);
@@ -436,6 +439,7 @@ export class Leader {
     this.values.committed();
     this.archiver.schedule();
     this.#alarm.set();
+    this.sources.askAwaited();
     if (this.state.removed.has(this.options.author.incarnation)) this.#leaveIfRemoved(entry);
   }
 
@@ -463,7 +467,7 @@ export class Leader {
       this.retention.trimKeys();
       if (hasFollowUps(this.state))
         this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.capacity));
-      this.#sources.review(context);
+      this.sources.review(context);
       this.#electorates.review(context);
       if (this.retention.isFull) return;
       if (this.state.hold !== null) {
@@ -486,6 +490,7 @@ export class Leader {
         this.gate.check.ofOwn(() => decideTimer(this.context(), timer));
       }
       this.#alarm.set();
+      this.sources.askAwaited();
     });
   }
 }

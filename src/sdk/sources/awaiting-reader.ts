@@ -73,6 +73,10 @@ export class AwaitingReader implements StreamReader {
     return this.#current.lastBefore(ageMs);
   }
 
+  hurry(): void {
+    this.#current.hurry();
+  }
+
   count(after: number): Promise<number | StreamTrouble> {
     return this.#current.count(after);
   }

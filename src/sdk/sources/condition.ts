@@ -53,6 +53,8 @@ export class SourceCondition {
   position: number | null;
   /** The time of the oldest message that is known not to be done. */
   behindSince: number | undefined;
+  /** The stream's first sequence, once that is known. */
+  first: number | undefined;
   readonly #warnings: SourceWarning[] = [];
   readonly #run: SourceRun;
   #wait: (Wait & { readonly since: number; readonly tries: number }) | null = null;
@@ -67,6 +69,7 @@ export class SourceCondition {
   get reading(): SourceReading {
     const reading = {
       lag: this.lag,
+      ...given({ first: this.first }),
       ...((this.lag ?? 0) > 0 && given({ behindSince: this.behindSince })),
       ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
     };

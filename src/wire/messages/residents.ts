@@ -14,6 +14,7 @@ export type KeptAssignment = Omit<Assignment, keyof typeof dropped>;
 const dropped = {
   durable: undefined,
   instance: undefined,
+  deliveredUntil: undefined,
   charts: undefined,
   isStarted: undefined,
   largePayload: undefined,
@@ -57,6 +58,7 @@ function resumptionOf(assignment: Assignment): Resumption {
   };
   if (open.length > 0) resumption.open = open;
   if (instance !== undefined) resumption.instance = instance;
+  if (assignment.deliveredUntil !== undefined) resumption.deliveredUntil = assignment.deliveredUntil;
   return resumption;
 }
 
@@ -104,5 +106,6 @@ function resumed(kept: KeptAssignment, resumption: Resumption, messages: Message
     durable,
   });
   if (instance !== undefined) assignment.instance = instance;
+  if (resumption.deliveredUntil !== undefined) assignment.deliveredUntil = resumption.deliveredUntil;
   return assignment;
 }

@@ -1,4 +1,5 @@
 /** Schemas of what the leader and an agent tell each other about a source. */
+import { PASSED_RECIPIENTS_MAX } from '../../domain/base/source.ts';
 import { PROBLEM_TEXT_MAX } from '../../domain/base/work-problems.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
@@ -6,6 +7,11 @@ import { Count, Elapsed, ofAttempt, Text } from './fields.ts';
 
 const CountOrNull = Type.Union([Count, Type.Null()]);
 const TextOrNull = Type.Union([Type.String(), Type.Null()]);
+
+const AddressSchema = Type.Union([
+  Type.Object({ id: Type.String() }),
+  Type.Object({ type: Type.String(), name: Type.String() }),
+]);
 
 const identityFields = {
   origin: Type.Optional(Closed({ stream: Text(255), created: Text(64) })),
@@ -28,12 +34,16 @@ export const AssignedSourceSchema = Type.Object({
       departedVersion: Type.Optional(Count),
       /** The subjects of that version, if it may return. This attempt's commits then have `skipsAdded`. */
       awaitedSubjects: Type.Optional(Type.Array(Type.String())),
+      /** The recipients whose messages after the sequence `after` are to be read again. */
+      passed: Type.Optional(
+        Type.Array(Type.Object({ key: Type.String(), addresses: Type.Array(AddressSchema), after: Count })),
+      ),
     }),
   ),
 });
 export type AssignedSource = Static<typeof AssignedSourceSchema>;
 
-/** See `SourceAdvance`. */
+/** See `SourceCommit`. */
 export const SourceAdvanceSchema = Closed({
   after: CountOrNull,
   position: Count,
@@ -43,6 +53,16 @@ export const SourceAdvanceSchema = Closed({
   ...identityFields,
   skipped: Type.Optional(Count),
   skipsAdded: Type.Optional(Type.Boolean()),
+  // These three are only for ledger format 11 or later.
+  deliveredUntil: Type.Optional(Type.Number()),
+  offsetMs: Type.Optional(Type.Number()),
+  reread: Type.Optional(
+    Closed({
+      keys: Type.Array(Type.String(), { maxItems: PASSED_RECIPIENTS_MAX }),
+      after: Count,
+      position: Count,
+    }),
+  ),
 });
 
 const SourceWarningSchema = Type.Object({ text: Text(PROBLEM_TEXT_MAX), remedy: Text(PROBLEM_TEXT_MAX) });
@@ -63,6 +83,8 @@ export const SourceReadingSchema = Type.Object({
   ),
   /** When the stream stored the oldest message that is not done, in Unix milliseconds. */
   behindSince: Type.Optional(Type.Number()),
+  /** The stream's first sequence. */
+  first: Type.Optional(Count),
   warnings: Type.Optional(Type.Array(SourceWarningSchema, { maxItems: 16 })),
 });
 export type SourceReading = Omit<Static<typeof SourceReadingSchema>, keyof typeof ofAttempt>;

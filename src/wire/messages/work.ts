@@ -162,6 +162,7 @@ const ResumptionSchema = Type.Object({
   charts: Type.String(),
   isStarted: Type.Boolean(),
   open: Type.Optional(Type.Array(Type.String())),
+  deliveredUntil: Type.Optional(Type.Number()),
   instance: Type.Optional(InstanceInputSchema),
 });
 export type Resumption = Static<typeof ResumptionSchema>;
@@ -247,6 +248,8 @@ export const AssignmentSchema = Type.Object({
   failure: Type.Optional(FailureSchema),
   /** Only for the task of a source, which uses no slot, or of a message that it has refused. */
   source: Type.Optional(AssignedSourceSchema),
+  /** Only if the task has sources: the ledger time up to which the assignment has their messages. A later timer that races a message must wait. */
+  deliveredUntil: Type.Optional(Type.Number()),
   /** It runs such an actor of a statechart, and may use no slot. */
   actor: Type.Optional(Type.Enum(['promise', 'listener'])),
   /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */

@@ -424,6 +424,9 @@ export const WakeSchema = Closed({
   isRetry: Type.Optional(
     Type.Literal(true, { description: 'a step pauses between two tries, and its next try may come early' }),
   ),
+  isHeld: Type.Optional(
+    Type.Literal(true, { description: '`at` has passed, and the timer waits for a source of the type' }),
+  ),
 });
 export type Wake = Shown<typeof WakeSchema>;
 
@@ -432,7 +435,7 @@ const errorCause = {
   name: Type.Optional(Type.String()),
   code: Type.Optional(Type.String()),
 };
-/** Numbers count from 1 within a task. `at` is the ledger time at which the message was stored. */
+/** Numbers count from 1 within a task. `at` is the ledger time at which the message was stored or, if a source has routed it, published. */
 const stored = { number: Count, at: Type.Number() };
 const AskBallotSchema = Type.Object({
   voter: Type.String(),
@@ -640,7 +643,15 @@ export const CHART_CURSOR = 'chart-';
  * Fetches the next page of an assignment's `durable`, or the messages that were stored since. It is sent on the agent's report subject,
  * so it needs no further permission.
  */
-export const FetchSchema = Closed({ incarnation: Id, fetch: Closed({ ...ofAttempt, cursor: Text(64) }) });
+export const FetchSchema = Closed({
+  incarnation: Id,
+  fetch: Closed({
+    ...ofAttempt,
+    cursor: Text(64),
+    /** With later messages: the time of a due timer that is after the attempt's `deliveredUntil`. */
+    heldAt: Type.Optional(Type.Number()),
+  }),
+});
 export type FetchMessage = Shown<typeof FetchSchema>;
 
 /** `page` is null if the agent no longer owns the attempt. Values are encoded like the request. */
@@ -651,6 +662,8 @@ export const FetchReplySchema = Type.Object({
   now: Type.Optional(Type.Number()),
   /** With later messages: this leader will list the attempt under `mail` when there is another. */
   isWatched: Type.Optional(Type.Boolean()),
+  /** With later messages: replaces the field of that name in the assignment. */
+  deliveredUntil: Type.Optional(Type.Number()),
   /** For the cursor of a statechart: its JSON, if the fleet has it. */
   shape: Type.Optional(Type.String()),
 });

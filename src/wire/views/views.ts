@@ -552,6 +552,13 @@ const FormatViewSchema = Described('the ledger format', {
 });
 export type FormatView = Shown<typeof FormatViewSchema>;
 
+const PassedMessagesSchema = Closed({
+  recipient: Text('its type and name, or else its id'),
+  first: Count('the first sequence that was passed'),
+  last: Count('the last sequence that was passed'),
+  count: Count('messages that the recipient lacks'),
+});
+
 const SourceViewSchema = Closed({
   name: Text('name of the source, and type of its task'),
   stream: Nullable(Type.String(), 'the stream of its position, or else the one that its agents name'),
@@ -588,6 +595,18 @@ const SourceViewSchema = Closed({
       described(
         'the latest ranges of sequences that a version with fewer subjects has passed; absent if none',
       ),
+    ),
+  ),
+  passed: Type.Optional(
+    Type.Array(
+      PassedMessagesSchema,
+      described('messages of failed or diverged recipients that it has yet to read again; absent if none'),
+    ),
+  ),
+  lost: Type.Optional(
+    Type.Array(
+      PassedMessagesSchema,
+      described('the latest passed messages that it has not found again; absent if none'),
     ),
   ),
   skipped: Type.Optional(Count("removed sequences that it has passed at the stream's start; absent if none")),

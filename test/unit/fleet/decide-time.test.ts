@@ -4,7 +4,7 @@ import { decideDeath, decideLeave } from '../../../src/domain/members/decide-mem
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../../src/domain/fleet/decide-time.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
-import type { Timer } from '../../../src/domain/fleet/timers.ts';
+import type { Timer } from '../../../src/domain/fleet/timer-kinds.ts';
 import { agent, Harness } from '../support/harness.ts';
 
 const taskDue = (fleet: Harness, id: TaskId): Timer => ({ kind: 'task.due', at: fleet.at, id });

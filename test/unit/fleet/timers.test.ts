@@ -6,7 +6,8 @@ import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../../src/domain/fleet/decide-time.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings } from '../../../src/domain/settings/settings.ts';
-import { Timers, type Timer } from '../../../src/domain/fleet/timers.ts';
+import type { Timer } from '../../../src/domain/fleet/timer-kinds.ts';
+import { Timers } from '../../../src/domain/fleet/timers.ts';
 import { END_OF_TIME, Harness, proposalOf } from '../support/harness.ts';
 import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 

@@ -7,6 +7,7 @@ import { assertNever } from '../../../lib/assert.ts';
 import { errorText, UNFINISHED_CLEANUP } from '../../base/error-text.ts';
 import type { Clauses, AskedPeople, RunProgress, Wait } from './explanation.ts';
 import { emptiedFor } from '../../tasks/running-alone.ts';
+import { deliveriesToTask, hasRacingTimer } from '../../sources/delivered-until.ts';
 import { pauseOfTask } from '../../pauses/pauses.ts';
 import { currentAttempt, slotsBesideDaemons, type Task } from '../../base/state.ts';
 import { expiryOf } from '../../tasks/expiry.ts';
@@ -334,11 +335,12 @@ function suspensionWait(facts: Facts): WordedWait {
   if ((durable?.wake ?? null) === null || durable === undefined)
     return waitOf('delay', 'is delayed; it is ', `due in ${dueIn ?? '0 ms'}`);
   const note = noteText(durable);
-  if (until !== null && isOverdue(facts))
+  const isHeld = waitsForSource(facts);
+  if (until !== null && (isHeld || isOverdue(facts)))
     return waitOf(
       'wake',
       `is suspended${note}: `,
-      `its timer has been due for ${span(now - until)}${heldTimerText(facts)}`,
+      `its timer has been due for ${span(now - until)}${isHeld ? '' : heldTimerText(facts)}`,
     );
   const reasons = wakesText(facts);
   const wakes =
@@ -353,6 +355,11 @@ function suspensionWait(facts: Facts): WordedWait {
 
 function isOverdue({ task, until, now }: Facts): boolean {
   return until !== null && now - until >= OVERDUE_MS && task.cold !== undefined;
+}
+
+function waitsForSource({ state, task, until, now }: Facts): boolean {
+  if (until === null || until > now || !hasRacingTimer(task)) return false;
+  return deliveriesToTask(state, task).some((each) => each.until < until);
 }
 
 /** Completes "it wakes …". */

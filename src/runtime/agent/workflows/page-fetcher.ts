@@ -1,5 +1,6 @@
 /** Fetches the saved values and messages that did not fit into an assignment. Retries until the leader answers. */
 import { errorKinds, errorOf } from '../../../domain/base/errors.ts';
+import { given } from '../../../domain/base/fields.ts';
 import type { RequestOutcome } from '../../../ports.ts';
 import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../../wire/encoding/codec.ts';
 import {
@@ -25,6 +26,7 @@ export type PageFetcherOptions = TransferOptions;
 export interface PageRequest {
   readonly running: RunningAttempt;
   readonly cursor: string;
+  readonly heldAt?: number | undefined;
   /** When the leader first refused this page, in monotonic time. */
   readonly refusedAt?: number | undefined;
   /** `reply` is absent for the page in an assignment. */
@@ -45,7 +47,8 @@ export function fetchPages(options: PageFetcherOptions, request: PageRequest): v
     return;
   }
   const { id, attempt } = running;
-  const data = encode({ incarnation, fetch: { id, attempt, cursor } } satisfies FetchMessage, 'columns');
+  const fetch = { id, attempt, cursor, ...given({ heldAt: request.heldAt }) };
+  const data = encode({ incarnation, fetch } satisfies FetchMessage, 'columns');
   bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS, mayStayLocal: true }, (outcome) => {
     received(options, request, outcome);
   });

@@ -17,6 +17,7 @@ function lastingOf(assignment: Assignment): object {
     tags: _g,
     charts: _c,
     keepsSlotInShortSleeps: _k,
+    deliveredUntil: _d,
     ...rest
   } = assignment;
   const { payload: _p, largePayload: _l, isPayloadOmitted: _o, instance: _i, durable, ...lasting } = rest;

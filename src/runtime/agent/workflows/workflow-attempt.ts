@@ -73,6 +73,8 @@ export interface LaterMessages {
   readonly messages: readonly MailboxMessage[];
   /** The ledger time up to which there are no others. */
   readonly at: number;
+  /** Replaces the attempt's field of that name. */
+  readonly deliveredUntil?: number | undefined;
   /** The attempt's `Listener` will be told of the next one. */
   readonly isWatched: boolean;
 }
@@ -124,8 +126,10 @@ export interface WorkflowAttempt {
   readonly messages: readonly MailboxMessage[];
   /** Number of the latest message that it is shown, read or not. */
   readonly shown: number;
-  /** Never settles if the attempt ends first. */
-  fetchMessages(after: number): Promise<LaterMessages>;
+  /** The ledger time up to which `messages` has what its sources deliver. Absent if its timers wait for no source. */
+  readonly deliveredUntil?: number | undefined;
+  /** Never settles if the attempt ends first. `heldAt` is the time of a timer that waits for a source. */
+  fetchMessages(after: number, heldAt?: number): Promise<LaterMessages>;
   /** The fleet's ledger format. */
   readonly format: number;
   /** The format to which a commit could raise the fleet. */

@@ -12,6 +12,7 @@ import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { isNearlyFull, isReserveLow } from '../../../domain/capacity/capacity.ts';
 import { dueTimeOf, coldParentOf } from '../../../domain/fleet/cold-rows.ts';
 import { wokenMaxOf } from '../../../domain/fleet/held-timers.ts';
+import { kindOfType } from '../../../domain/types/announced-kinds.ts';
 import type { ArchiveReader, LiveRow } from '../../archive/reader.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { bytesOfRecall } from '../gate/recalls.ts';
@@ -84,7 +85,11 @@ export class ColdWaker {
     yield* inLanes(first.values(), LANES, (block) => this.#wake(block));
   }
 
-  *#wake({ id, type }: Block): Coroutine<void> {
+  *#wake({ id, type, dueAt = 0 }: Block): Coroutine<void> {
+    if (this.#waitsForSource(type, dueAt)) {
+      this.#leaveOut(id);
+      return;
+    }
     if (this.#putOff.has(type) || !this.#mayRecall(type)) {
       this.#leaveOut(type);
       return;
@@ -118,6 +123,13 @@ export class ColdWaker {
     if (!state.blocks.has(block)) return;
     context.mayBreak?.(bytesInEntry.event);
     context.emit({ type: 'archive.postponed', block, ...dueTimeAmong(staying) });
+  }
+
+  /** An outage of a source must not fill the memory with timers that cannot fire. Only of a machine is it certain that they all wait. */
+  #waitsForSource(type: string, dueAt: number): boolean {
+    const { state, sources, options } = this.#leader;
+    const isHeld = sources.holds.heldFrom(type) <= Math.min(dueAt, options.ledgerNow() - WAKING_LEAD_MS);
+    return isHeld && kindOfType(state, type) === 'machine';
   }
 
   /** As in `held-timers.ts`: in a fleet that is nearly full, only so many tasks of a type may wait for their attempt. */

@@ -24,6 +24,7 @@ import { lateStartOf } from '../../../domain/workflows/start-time.ts';
 import { carriedBytes } from '../../../domain/base/carried.ts';
 import type { AssignedSource } from '../../../wire/messages/source-work.ts';
 import { hasRecordedWork } from '../../../domain/workflows/recorded-work.ts';
+import type { SourceHolds } from '../../../domain/fleet/source-holds.ts';
 import { tokenOffsetOf } from '../../../domain/restores/tokens.ts';
 import { awaitedRequestsOf } from '../../../domain/workflows/awaited-requests.ts';
 import { preliminaryAttemptsOf } from '../../../domain/tasks/cleanup-terms.ts';
@@ -49,6 +50,7 @@ export interface Draft {
   readonly residents: Set<Assignment>;
   /** What the agent has announced, which tells the types that are machines. Null before its first heartbeat. */
   readonly versions: AnnouncedVersions | null;
+  readonly sourceHolds?: Pick<SourceHolds, 'limitFor'> | undefined;
 }
 
 /** `later`: the message has no capacity for this task's durable state. */
@@ -119,6 +121,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (task.keySeed !== undefined) assignment.keySeed = task.keySeed;
   if (spec.failure !== undefined) Object.assign(assignment, { failure: spec.failure });
   if (spec.source !== undefined) assignment.source = assignedSourceOf(draft.state, task, spec.source);
+  const deliveredUntil = draft.sourceHolds?.limitFor(task, durable?.shown ?? 0);
+  if (deliveredUntil !== undefined) assignment.deliveredUntil = deliveredUntil;
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);
@@ -171,6 +175,9 @@ function assignedSourceOf({ sources }: FleetState, task: Task, name: string): As
   const awaitedSubjects = departure?.wait?.subjects.slice();
   const isFallback = fallback?.attempt === task.attempt && ranVersion(task) < fallback.version;
   const departed = awaitedSubjects === undefined ? (isFallback ? fallback : undefined) : departure;
+  const passed = source.passed
+    ?.filter(({ isReady }) => isReady === true)
+    .map(({ key, addresses, position: after }) => ({ key, addresses: [...addresses], after }));
   return {
     name,
     stored: {
@@ -179,7 +186,7 @@ function assignedSourceOf({ sources }: FleetState, task: Task, name: string): As
       position,
       since,
       refusedInRow,
-      ...given({ origin, lastRead, group, departedVersion: departed?.version, awaitedSubjects }),
+      ...given({ origin, lastRead, group, departedVersion: departed?.version, awaitedSubjects, passed }),
     },
   };
 }

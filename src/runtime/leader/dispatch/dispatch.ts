@@ -227,7 +227,7 @@ export class Dispatch {
   }
 
   flush(): void {
-    for (const task of this.mailWatch.takeMailed()) this.#tellMail(task);
+    for (const task of this.mailWatch.takeMailed()) this.tellMail(task);
     for (const id of this.#emptied) this.#ready.add(id);
     this.#emptied.clear();
     for (const id of this.#actorOrder.waiting) this.#ready.add(id);
@@ -281,11 +281,11 @@ export class Dispatch {
   /** The listener of a statechart is told of every message, whether or not it has fetched any. */
   #tellListener(id: TaskId): void {
     const task = this.#options.state.tasks.get(id);
-    if (task?.spec.parent?.actor === 'listener') this.#tellMail(task);
+    if (task?.spec.parent?.actor === 'listener') this.tellMail(task);
   }
 
   /** A notice has no content, and the answer to the fetch that follows it waits for the commit. */
-  #tellMail(task: Task): void {
+  tellMail(task: Task): void {
     const attempt = currentAttempt(task);
     if (attempt?.end === null)
       this.#box(attempt.agent).mail.set(task.spec.id, { attempt: attempt.attempt, isSent: false });

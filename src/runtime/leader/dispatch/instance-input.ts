@@ -87,7 +87,9 @@ function dueAtOf({ proposals }: FleetState, task: Task): number | undefined {
   if (task.generation !== undefined) return undefined;
   const { notBefore, proposal } = task.spec;
   const approvedAt = proposal === null ? null : proposals.get(proposal)?.decidedAt;
-  return Math.max(waitingSince(task), notBefore ?? 0, approvedAt ?? 0);
+  const since = waitingSince(task);
+  const readyAt = since === task.submittedAt ? (task.routedAt ?? since) : since;
+  return Math.max(readyAt, notBefore ?? 0, approvedAt ?? 0);
 }
 
 function followersOf({ tasks }: FleetState, instance: Task): InstanceInput['followers'] {

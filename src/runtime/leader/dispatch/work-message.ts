@@ -49,6 +49,8 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   /** Default: every agent has every feature. */
   readonly featuresOf?: FeaturesOf;
   readonly versionsOf?: VersionsOf;
+  /** Default: no timer waits for a source. */
+  readonly sourceHolds?: Draft['sourceHolds'];
   /** Default: the fleet's format. */
   readonly reachableFormat?: () => number;
   /** Whether assignments other than sources must wait, because the fleet is held. Default: false. */
@@ -97,6 +99,7 @@ export function composeWork(
       mayBeResident,
       residents: new Set(),
       versions,
+      sourceHolds: options.sourceHolds,
       bytesMax: bytesMax / 4,
       bytes: 0,
     };

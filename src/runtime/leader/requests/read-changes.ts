@@ -307,8 +307,8 @@ function readCarried(sent: Addressed, at: string): CarriedFields | null {
   return carriedFieldsOf(sent);
 }
 
-/** What the leader adds to a source's task or message: the source's name, and a sequence. */
-const ROUTED_BYTES = 120;
+/** What the leader adds to a source's task or message: the source's name, a sequence and a time. */
+const ROUTED_BYTES = 150;
 
 /** Upper bound of the size that the changes take in an entry. */
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {

@@ -1,7 +1,9 @@
 /** Wakes the leader when the state's next timer is due in ledger time. `decideTimer` decides what a due timer does. */
 import type { ArchiveCapacity } from '../../../domain/base/decision.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { Timers, type Timer } from '../../../domain/fleet/timers.ts';
+import type { SourceHolds } from '../../../domain/fleet/source-holds.ts';
+import type { Timer } from '../../../domain/fleet/timer-kinds.ts';
+import { Timers } from '../../../domain/fleet/timers.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -13,6 +15,7 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   readonly openAt: () => number;
   readonly isAwaited: (id: TaskId) => boolean;
   readonly archive: ArchiveCapacity;
+  readonly sourceHolds: SourceHolds;
   /** Called when a timer may be due. */
   readonly onRing: () => void;
 }
@@ -69,6 +72,6 @@ export class Alarm {
   }
 }
 
-function timersOf({ state, settings, isAwaited, archive }: AlarmOptions): Timers {
-  return new Timers(state, settings, isAwaited, archive);
+function timersOf({ state, settings, isAwaited, archive, sourceHolds }: AlarmOptions): Timers {
+  return new Timers(state, settings, isAwaited, archive, sourceHolds);
 }

@@ -22,6 +22,8 @@ import { ExcludedAgents } from './excluded-agents.ts';
 import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
+import { heldTimers } from './held-timers.ts';
+import type { SourceHolds } from '../../../domain/fleet/source-holds.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { PausedCleanups } from './paused-cleanups.ts';
 import { SkipWarnings } from './skip-warnings.ts';
@@ -59,6 +61,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly capacity: () => Capacity;
   readonly failingAgents: () => readonly FailingAgent[];
   readonly downDaemons?: () => ReadonlySet<TaskId>;
+  readonly sourceHolds?: Pick<SourceHolds, 'list'>;
   readonly ledgerBytesMax: number | undefined;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly archive?: () => { readonly streamBytes: number | undefined; readonly isFullOfKeys: boolean };
@@ -83,6 +86,7 @@ export class WorkHealth {
   readonly onceNames = new ShortLivedNames();
   readonly droppedFailures = new DroppedFailures();
   readonly #options: WorkHealthOptions;
+  readonly #startedAt: number;
   readonly #hung = new HungHandlers();
   readonly #excluded: ExcludedAgents;
   readonly #starved: StarvedTasks;
@@ -96,6 +100,7 @@ export class WorkHealth {
 
   constructor(options: WorkHealthOptions) {
     this.#options = options;
+    this.#startedAt = options.state.at;
     this.#excluded = new ExcludedAgents(options.log);
     this.#starved = new StarvedTasks({
       ...options,
@@ -133,6 +138,8 @@ export class WorkHealth {
     const stream = this.#options.stream?.check();
     const inspected = this.#options.inspected?.();
     const archive = this.#options.archive?.();
+    const sources = sourceViews(state, { fleet, roster });
+    const holds = this.#options.sourceHolds?.list() ?? [];
     const findings: Record<LeaderCause, WorkFinding | null> = {
       fleet_held: holdProblem(fleet, state),
       hung_handlers: this.#hung.check(state, now),
@@ -145,7 +152,8 @@ export class WorkHealth {
       unfinished_hooks: this.#unfinished.check('hook', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
-      stalled_sources: stalledSources(sourceViews(state, { fleet, roster })),
+      stalled_sources: stalledSources(sources),
+      held_timers: heldTimers(holds, { sources, termStartedAt: this.#startedAt, now: at }),
       stalled_daemons: this.#stalledDaemons(at),
       fleet_full: this.#mailboxes.named(
         fullFleet(fleet, this.#options.capacity(), ledgerBytesMax, archive?.isFullOfKeys),
@@ -213,6 +221,7 @@ export class WorkHealth {
 interface CheckedLeader extends StreamLeader {
   readonly capacityWatch: StreamLeader['capacityWatch'] & { readonly capacity: Capacity };
   readonly inspectedStreams: InspectedStreams;
+  readonly sources: { readonly holds: SourceHolds };
   readonly placement: Pick<Placement, 'queueHeads' | 'avoidance' | 'daemons'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
@@ -233,6 +242,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     }),
     stream: new StreamHealth(leader),
     failingAgents: () => leader.placement.avoidance.failingAgents(),
+    sourceHolds: leader.sources.holds,
     downDaemons: () => leader.placement.daemons.down,
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),

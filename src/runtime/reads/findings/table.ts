@@ -130,6 +130,7 @@ export const findingTable = {
   failed_actors: { ...byLeader, page: 'tasks', link: tasksOfSubject('failed') },
   diverged_tasks: { ...byLeader, page: 'tasks', link: tasksOfSubject('open', { diverged: 'true' }) },
   stalled_sources: { ...byLeader, page: null },
+  held_timers: { ...byLeader, page: null },
   stalled_daemons: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
   fleet_full: { ...byLeader, page: null },
   short_lived_keys: { ...byLeader, page: null },

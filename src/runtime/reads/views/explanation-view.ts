@@ -18,6 +18,7 @@ import { completedBy } from '../indexes/time-search.ts';
 import { settingsKnownTo, type QueriesSource } from '../queries-source.ts';
 import { blockingCallView } from '../statistics/blocked-actors.ts';
 import { sourceText } from '../../../lib/source-text.ts';
+import { sourceNotesOf } from './source-notes.ts';
 import { sourceView } from './source-views.ts';
 import { currentCallOf } from '../../../domain/workflows/current-call.ts';
 import { lackOf } from '../../../domain/placement/eligibility/rules.ts';
@@ -64,10 +65,10 @@ export function explanationOf(
       endedEarlier: () => completedBy(catalog(), source.ledgerNow() - STANDSTILL_MS),
       pendingTotal: state.counts.tasks.pending,
     });
-    return explanationIn(
-      source.fleet,
-      view,
-      isDiverged(each) || currentCallOf(each) !== null || view.failing !== undefined,
+    const hasRemedies = isDiverged(each) || currentCallOf(each) !== null || view.failing !== undefined;
+    return withNotes(
+      explanationIn(source.fleet, view, hasRemedies),
+      sourceNotesOf(state, each, source, source.ledgerNow()),
     );
   };
   if (task.status !== 'suspended') return withSource(explained(task), state, task, source);
@@ -82,6 +83,16 @@ export function explanationOf(
     return { id, type, name: options?.name ?? null, key, status, text, ...call };
   });
   return { ...explained(task), ...(blockers.length > 0 && { blockers }) };
+}
+
+function withNotes(view: ExplanationView, notes: readonly string[]): ExplanationView {
+  if (notes.length === 0) return view;
+  const { text, wait } = view;
+  return {
+    ...view,
+    text: [text, ...notes].join('. '),
+    ...(wait && { wait: { ...wait, notes: [...wait.notes, ...notes] } }),
+  };
 }
 
 /** The task of a source runs even while the source is paused or waits, so its status explains only why it has no agent. */

@@ -4,7 +4,7 @@ import { commandText, PROBLEM_TEXT_MAX } from '../../../domain/base/work-problem
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { announcedStreamsOf } from '../../../domain/sources/decide-sources.ts';
 import { sourceRemedy } from '../../../domain/sources/source-problems.ts';
-import type { StoredSource } from '../../../domain/sources/sources-model.ts';
+import type { PassedMessages, StoredSource } from '../../../domain/sources/sources-model.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import type { SourceView } from '../../../wire/views/views.ts';
@@ -16,7 +16,7 @@ import { given } from '../../../domain/base/fields.ts';
 /** A burst or an election in JetStream causes such a wait. Until it has lasted this long, the source counts as reading. */
 const BRIEF_WAIT_MS = 15_000;
 
-interface Viewer {
+export interface Viewer {
   readonly fleet: string;
   readonly roster: Pick<Roster, 'get'>;
 }
@@ -48,8 +48,13 @@ export function sourceView(state: FleetState, source: StoredSource, viewer: View
     agent: attempt?.end === null ? attempt.agent : null,
     ...condition,
     ...given({ heldBy: reading?.wait?.heldBy, behindSince: reading?.behindSince, skipped, warnings }),
+    ...given({ passed: source.passed?.map(passedView), lost: source.lost?.map(passedView) }),
     ...given({ awaitedVersion: awaitsVersion ? departure?.version : undefined, missed }),
   };
+}
+
+function passedView({ key, first, last, count }: PassedMessages): NonNullable<SourceView['passed']>[number] {
+  return { recipient: key, first, last, count };
 }
 
 function conditionOf(

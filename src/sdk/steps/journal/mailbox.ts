@@ -1,6 +1,7 @@
 /** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Listener, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { inTimeOrder } from '../../../runtime/agent/workflows/time-order.ts';
 import type { MailboxMessage } from '../../../wire/messages/workflows.ts';
 
 export type MessageOf<Kind extends MailboxMessage['kind']> = Extract<MailboxMessage, { readonly kind: Kind }>;
@@ -9,6 +10,8 @@ type ReceivedMessage = MessageOf<'sent'>;
 export class Mailbox implements Listener {
   /** Ledger time up to which it has every message. */
   completeUntil = 0;
+  /** Ledger time up to which it has what the task's sources deliver. */
+  deliveredUntil = Infinity;
   /** Grows with each message that it gains. */
   revision = 0;
   /** Number of the latest message, once the attempt has fetched any. */
@@ -27,6 +30,8 @@ export class Mailbox implements Listener {
   /** Sets, which keep the order and remove in constant time. */
   readonly #sent = new Set<ReceivedMessage>();
   readonly #sentByType = new Map<string | null, Set<ReceivedMessage>>();
+  /** The place of each, if that is not the order of their numbers. */
+  #places: Map<ReceivedMessage, number> | null = null;
   readonly #onNews: () => void;
   #fetching: Promise<void> | null = null;
 
@@ -49,9 +54,9 @@ export class Mailbox implements Listener {
     return this.#fetching !== null;
   }
 
-  /** Fetches the messages that were stored since. A fetch that is under way is shared. */
-  fetch(): Promise<void> {
-    return (this.#fetching ??= this.#fetch());
+  /** Fetches the messages that were stored since. A fetch that is under way is shared. `heldAt`: see `OpenWaits`. */
+  fetch(heldAt?: number): Promise<void> {
+    return (this.#fetching ??= this.#fetch(heldAt));
   }
 
   onMessage(): void {
@@ -62,9 +67,10 @@ export class Mailbox implements Listener {
   oldest(types: 'any' | readonly string[]): ReceivedMessage | undefined {
     if (types === 'any') return this.#sent.values().next().value;
     let oldest: ReceivedMessage | undefined;
+    const placeOf = (sent: ReceivedMessage): number => this.#places?.get(sent) ?? sent.number;
     for (const type of types) {
       const first = this.#sentByType.get(type)?.values().next().value;
-      if (first !== undefined && first.number < (oldest?.number ?? Infinity)) oldest = first;
+      if (first !== undefined && (oldest === undefined || placeOf(first) < placeOf(oldest))) oldest = first;
     }
     return oldest;
   }
@@ -87,24 +93,40 @@ export class Mailbox implements Listener {
     for (const each of due) if (!unread.has(each.number)) this.take(each);
   }
 
-  async #fetch(): Promise<void> {
+  async #fetch(heldAt: number | undefined): Promise<void> {
     const attempt = this.#attempt;
     const askedAt = Math.max(attempt.now(), attempt.cancellation?.at ?? 0);
     attempt.listen(this);
     this.hasNews = false;
-    const { messages, at, isWatched } = await attempt.fetchMessages(this.shown ?? attempt.shown);
+    const later = await attempt.fetchMessages(this.shown ?? attempt.shown, heldAt);
+    const { messages, at, isWatched, deliveredUntil = Infinity } = later;
     this.isWatched = isWatched;
-    for (const message of messages) this.#add(message);
+    this.deliveredUntil = deliveredUntil;
+    this.#addAll(messages);
     this.shown = messages.at(-1)?.number ?? this.shown;
     this.completeUntil = Math.max(this.completeUntil, at, askedAt);
     this.#fetching = null;
   }
 
   #load(): void {
-    const { at, open, messages } = this.#attempt;
+    const { at, open, messages, deliveredUntil = Infinity } = this.#attempt;
     this.completeUntil = at;
+    this.deliveredUntil = deliveredUntil;
+    this.#places = null;
     for (const key of open) this.open.add(key);
+    this.#addAll(messages);
+  }
+
+  #addAll(messages: readonly MailboxMessage[]): void {
     for (const message of messages) this.#add(message);
+    if (!messages.some((each) => each.kind === 'sent' && each.routed !== undefined)) return;
+    const sent = [...this.#sent];
+    const sorted = inTimeOrder(sent);
+    if (sorted === sent) return;
+    // A later message has a higher number than any of these places.
+    this.#places = new Map(sorted.map((each, place) => [each, place]));
+    for (const each of sorted) this.take(each);
+    for (const each of sorted) this.#add(each);
   }
 
   #add(message: MailboxMessage): void {

@@ -17,7 +17,7 @@ export function suspend(
   parking: Parking | null,
 ): void {
   const { attempt, outbox, late } = parts;
-  const { mailbox, operations } = handler.openWaits();
+  const { mailbox, operations, heldAt } = handler.openWaits();
   const taken = outbox.take();
   const findings = handler.replay?.suspending(operations) ?? [];
   const changes = {
@@ -33,7 +33,8 @@ export function suspend(
     if (behaviour.signal !== undefined) watchTimeouts(behaviour.signal, () => late.timedOut(name));
   handler.replay?.stopped(false);
   late.suspending();
-  const wake = wakeOf(waits, mailbox.open);
+  const plain = wakeOf(waits, mailbox.open);
+  const wake: Wake = heldAt !== undefined && heldAt === plain.at ? { ...plain, isHeld: true } : plain;
   const isRetry = waits.some(({ mayEndEarly }) => mayEndEarly === true);
   void attempt.suspend(changes, isRetry ? { ...wake, isRetry } : wake, parking?.park());
 }
