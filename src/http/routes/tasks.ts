@@ -5,7 +5,7 @@ import { type TaskInput, withLargeValues } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
 import type { RetryRequest } from '../../domain/tasks/retry-refusals.ts';
 import { RetryPlanSchema, CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
-import { errorOf, submitTooLong } from '../../domain/base/errors.ts';
+import { checkSubmitLength } from '../../domain/settings/submit-length.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { given } from '../../domain/base/fields.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
@@ -93,7 +93,9 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
     async (request, reply) => {
       const body = request.body as object;
       const inputs = 'tasks' in body ? (body.tasks as readonly object[]) : [body];
-      checkCount(backend, inputs);
+      // The leader applies a limit below the default.
+      if (inputs.length > defaultSettings.submitTasksMax)
+        checkSubmitLength(inputs.length, backend.queries.settings());
       const asked = inputs.map((task) => shapes.taskInput.inward(task) as TaskInput);
       const isToEach = 'to_each' in body && body.to_each === true;
       checkSubmitGrant(request, asked, isToEach);
@@ -117,14 +119,6 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
       );
     },
   );
-}
-
-/** A very long list would otherwise be refused for its size or its encoding. The leader applies a limit below the default. */
-function checkCount({ queries }: Backend, { length }: readonly object[]): void {
-  if (length <= defaultSettings.submitTasksMax) return;
-  const stored = queries.settings().settings.find(({ name }) => name === 'submitTasksMax');
-  const countMax = stored?.value ?? defaultSettings.submitTasksMax;
-  if (length > countMax) throw errorOf(submitTooLong(length, countMax));
 }
 
 function withOwnKey(request: FastifyRequest, task: TaskInput): TaskInput {
