@@ -12,36 +12,24 @@ import {
   type Fleet,
   type TaskFilter,
 } from 'conclave';
-import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { snakeCase } from '../src/lib/snake-case.ts';
 import { startWatchedHttp } from './http-process.ts';
-import { ask, endProcess, startProcess } from './processes.ts';
+import { ask, endProcess } from './processes.ts';
+import {
+  FLEET,
+  settings,
+  startWatchedLeader,
+  timeoutMs,
+  untilQuiet,
+  type LeaderUsage as Usage,
+} from './watched-leader.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 200_000);
 const BATCH = 500;
 const REPEATS = 3;
 const ANSWER_CPU_MS_MAX = 1_000;
 const TURN_CPU_MS_MAX = 250;
-const ROLE = 'leader';
-const FLEET = 'shop';
-/** On a busy machine the questions must not meet an election, or a client that gives up. */
-const settings = {
-  suspectAfterIntervals: 1_000,
-  deadAfterIntervals: 2_000,
-  leaderSilenceMs: 60_000,
-  appendTimeoutMs: 60_000,
-  appendResignReplicatedMs: 120_000,
-};
-const timeoutMs = 600_000;
-
-/** Since the previous request. */
-interface Usage {
-  readonly cpuMs: number;
-  /** The most CPU time between two turns of the event loop. */
-  readonly turnMsMax?: number;
-}
 
 interface Question {
   readonly name: string;
@@ -149,13 +137,8 @@ async function textAt(url: string): Promise<string> {
   return response.text();
 }
 
-/** Waits until a process has finished its work in the background, which would count towards the next answer. */
-async function untilIdle(usage: () => Promise<Usage>): Promise<void> {
-  while ((await usage()).cpuMs > 100) await delay(2_000);
-}
-
 async function measure(servers: string): Promise<void> {
-  const leader = await startProcess(fileURLToPath(import.meta.url), [ROLE, servers]);
+  const leader = await startWatchedLeader(servers);
   const leaderUsage = (): Promise<Usage> => ask(leader, 'usage');
   const fleet = await connectFleet({ servers, fleet: FLEET, timeoutMs });
   for (const version of [1, 2]) await placeOrders(servers, fleet, version);
@@ -163,8 +146,8 @@ async function measure(servers: string): Promise<void> {
   const httpUsage = (): Promise<Usage> => http.usage();
   // The first request for the history starts reading the whole ledger.
   await textAt(`${http.url}/coordination/history`);
-  await untilIdle(httpUsage);
-  await untilIdle(leaderUsage);
+  await untilQuiet(httpUsage);
+  await untilQuiet(leaderUsage);
   const compressed = /^conclave_cold_tasks (\d+)/m.exec(await textAt(`${http.url}/metrics`))?.[1];
   console.log(`${(await fleet.status()).tasks.total} runs, of which ${compressed} are cold or compressed`);
   for (const { name, path, ofLeader } of questions) {
@@ -176,38 +159,6 @@ async function measure(servers: string): Promise<void> {
   await endProcess(leader);
 }
 
-function processCpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1_000;
-}
-
-/** The compiler's threads do not stall the event loop. Where the system does not tell them apart, they count too. */
-function mainThreadCpuMs(): number {
-  const path = '/proc/thread-self/schedstat';
-  return existsSync(path) ? Number.parseInt(readFileSync(path, 'utf8'), 10) / 1e6 : processCpuMs();
-}
-
-async function lead(servers: string): Promise<void> {
-  await joinFleet({ servers, fleet: FLEET, id: ROLE, settings, tasks: {} });
-  let [askedAt, turnedAt, turnMsMax] = [0, 0, 0];
-  const turn = (): void => {
-    const now = mainThreadCpuMs();
-    [turnMsMax, turnedAt] = [Math.max(turnMsMax, now - turnedAt), now];
-  };
-  setInterval(turn, 10);
-  process.on('message', () => {
-    turn();
-    process.send?.({ cpuMs: processCpuMs() - askedAt, turnMsMax });
-    [askedAt, turnMsMax] = [processCpuMs(), 0];
-  });
-  process.on('disconnect', () => process.exit(0));
-  process.send?.('joined');
-}
-
-const [role, address = ''] = process.argv.slice(2);
-if (role === ROLE) await lead(address);
-else {
-  if (!(RUNS > 0 && RUNS % (2 * BATCH) === 0)) throw new Error(`RUNS must be a multiple of ${2 * BATCH}`);
-  const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
-  await measure(server.url).finally(() => server.stop());
-}
+if (!(RUNS > 0 && RUNS % (2 * BATCH) === 0)) throw new Error(`RUNS must be a multiple of ${2 * BATCH}`);
+const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
+await measure(server.url).finally(() => server.stop());

@@ -97,6 +97,21 @@ export class Bitmap {
     }
   }
 
+  /** Clears the numbers that the other set has. */
+  clearAll(other: Bitmap): void {
+    for (const [index, { words }] of other.#chunks) {
+      const chunk = this.#chunks.get(index);
+      if (chunk === undefined) continue;
+      for (let word = 0; word < CHUNK_WORDS; word += 1) {
+        const common = (chunk.words[word] as number) & (words[word] as number);
+        chunk.words[word] = (chunk.words[word] as number) & ~common;
+        chunk.count -= bitsIn(common);
+        this.#count -= bitsIn(common);
+      }
+      if (chunk.count === 0) this.#remove(index, chunk);
+    }
+  }
+
   /** How many of its numbers are less than this one. */
   countBelow(number: number): number {
     const last = chunkOf(number);

@@ -55,6 +55,16 @@ export function matchesWhere(index: TaskIndex | undefined, where: ResolvedWhere)
   );
 }
 
+/** The test of one condition, for many values. */
+export function testOf(condition: WhereCondition): (value: StoredIndexValue) => boolean {
+  const { field, in: values, lt, lte, gt, gte } = condition;
+  const [allowed, only] = [values && new Set(values), values?.[0]];
+  if ((lt ?? lte ?? gt ?? gte) === undefined && allowed !== undefined)
+    return allowed.size === 1 ? (value) => value === only : (value) => allowed.has(value);
+  const range = { field, lt, lte, gt, gte } as WhereCondition;
+  return (value) => allowed?.has(value) !== false && holds(range, value);
+}
+
 export function holds({ in: allowed, lt, lte, gt, gte }: WhereCondition, value: StoredIndexValue): boolean {
   if (allowed?.includes(value) === false) return false;
   if (typeof value !== 'number') return (lt ?? lte ?? gt ?? gte) === undefined;

@@ -46,6 +46,21 @@ function slowSelect(references: readonly Set<number>[], { skip, take, order, aft
 }
 
 describe('a bitmap', () => {
+  it('clears the numbers of another', () => {
+    fc.assert(
+      fc.property(contents, contents, (one, other) => {
+        const [a, b] = [made(one), made(other)];
+        a.bitmap.clearAll(b.bitmap);
+        const rest = a.reference.difference(b.reference);
+        expect([a.bitmap.count, rest.values().every((each) => a.bitmap.has(each))]).toEqual([
+          rest.size,
+          true,
+        ]);
+      }),
+      { seed: 1, numRuns: 50 },
+    );
+  });
+
   it('contains exactly the bits that are set, and counts them', async () => {
     await fc.assert(
       fc.property(contents, fc.array(number), (given, asked) => {

@@ -44,6 +44,7 @@ import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-tabl
 import { itself } from '../paging/cursor.ts';
 import { ProposalList, type ProposalChoice } from './proposal-list.ts';
 import { isSureMatch, mayMatch, scanFor } from './task-scan.ts';
+import { StateIndex } from './state-index.ts';
 import { TagIndex } from './tag-index.ts';
 import { EXAMINED_AT_ONCE, RunDetails } from './run-details.ts';
 import { selectsStep } from '../../../domain/workflows/step-names.ts';
@@ -62,7 +63,7 @@ export type { CatalogFilter };
 const indexed = ['type', 'agent', 'capability', 'cause', 'code'] as const satisfies readonly TaskFilterName[];
 const scanned = taskFilterNames.filter(
   (name) =>
-    !['name', 'tag', 'diverged', 'where', 'unindexed', ...indexed, ...detailFilters].some(
+    !['name', 'tag', 'state', 'diverged', 'where', 'unindexed', ...indexed, ...detailFilters].some(
       (each) => each === name,
     ),
 );
@@ -121,6 +122,7 @@ export class Catalog {
   readonly #byAgent = new Facet();
   readonly #byCapability = new Facet();
   readonly #tags = new TagIndex();
+  readonly #states = new StateIndex();
   readonly #types = new Map<string, TypeCounts>();
   readonly #pendingByGroup = new Map<string, Set<Task>>();
   readonly #rows = new IdMap<TaskId, Row>();
@@ -347,6 +349,14 @@ export class Catalog {
     }
   }
 
+  /** A new set with the ordinals of the matches in memory. It looks at no task unless a filter lacks an index. */
+  matching(filter: CatalogFilter): Bitmap {
+    const found = new Bitmap();
+    if (matcherOf(filter, scanned) !== null) for (const ordinal of this.ordinals(filter)) found.set(ordinal);
+    else found.setCommon(this.#setsFor(filter) ?? [found]);
+    return found;
+  }
+
   proposals(filter: ProposalChoice, slice: Slice): Found<Proposal> {
     return this.#proposals.page(filter, slice);
   }
@@ -372,6 +382,7 @@ export class Catalog {
     this.#byOrdinal.set(ordinal, id);
     this.#tasks.set(ordinal);
     this.#tags.update(stored);
+    if (shape.states.length > 0) this.#states.move(ordinal, [], shape.states);
     this.fields.update(stored);
     this.#times.add(ordinal, stored.submittedAt);
     if (stored.endedAt === null) this.#open.set(ordinal);
@@ -391,6 +402,8 @@ export class Catalog {
     const { id, ordinal, shape } = row;
     const { type, status, agent } = shape;
     this.#rows.set(id, row);
+    if (before.states.length + shape.states.length > 0)
+      this.#states.move(ordinal, before.states, shape.states);
     if (task.addedTags !== undefined) this.#tags.update(task);
     if (this.fields.isInUse || task.durable?.index !== undefined) this.fields.update(task);
     if (task.endedAt !== null) this.#times.add(ordinal, task.endedAt);
@@ -418,6 +431,7 @@ export class Catalog {
     this.#byOrdinal.delete(ordinal);
     this.#tasks.clear(ordinal);
     this.#tags.drop(ordinal);
+    if (shape.states.length > 0) this.#states.move(ordinal, shape.states, []);
     this.fields.drop(ordinal, type);
     this.#open.clear(ordinal);
     this.#times.drop(ordinal, this.#tasks);
@@ -464,6 +478,7 @@ export class Catalog {
     for (const name of indexed) if (filter[name] !== undefined) sets.push(this.#having(name, filter[name]));
     if (filter.name !== undefined) sets.push(this.runs.named(filter.name));
     if (filter.tag !== undefined) sets.push(this.#tags.tagged(listOf(filter.tag)));
+    for (const path of listOf(filter.state)) sets.push(this.#states.inside(path));
     if ((filter.where ?? filter.unindexed) !== undefined) sets.push(this.#byFields(filter));
     if (filter.diverged === true) sets.push(this.#diverged());
     if (filter.unread === true) sets.push(this.details.withUnread);

@@ -1,12 +1,17 @@
 /** The indexed fields of the tasks that have any. A query compares those of one type, and decompresses no task. */
-import { indexOf, isIndexed, type TaskIndex } from '../../../domain/base/task-index.ts';
+import {
+  indexOf,
+  isIndexed,
+  type StoredIndexValue,
+  type TaskIndex,
+} from '../../../domain/base/task-index.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { matchesWhere, type ResolvedWhere } from '../../../domain/tasks/where.ts';
 import { Bitmap } from '../../../lib/bitmap.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import { positionsIn } from '../paging/page.ts';
+import { FieldTable } from './field-table.ts';
 
 interface Query {
   readonly type: string;
@@ -26,6 +31,8 @@ export class FieldIndex {
   /** By ordinal. */
   readonly #indexes = new BlockMap<TaskIndex>();
   readonly #fields = new Map<string, Set<string>>();
+  /** By type, and then by `shapeOf`. An index with an error is in none. */
+  readonly #tables = new Map<string, Map<string, FieldTable>>();
   readonly #queries = new Map<string, Query>();
 
   update(task: StoredTask): void {
@@ -42,6 +49,13 @@ export class FieldIndex {
 
   drop(ordinal: number, type: string): void {
     if (!this.isInUse) return;
+    const index = this.#indexes.get(ordinal);
+    if (index !== undefined && index.error === undefined) {
+      const [tables, shape] = [this.#tables.get(type), shapeOf(index)];
+      const table = tables?.get(shape);
+      table?.remove(ordinal);
+      if (table?.members.count === 0) tables?.delete(shape);
+    }
     this.#indexes.delete(ordinal);
     const failing = this.failing.get(type);
     if (failing?.delete(ordinal) === true && failing.size === 0) this.failing.delete(type);
@@ -51,8 +65,9 @@ export class FieldIndex {
     }
   }
 
-  at(ordinal: number): TaskIndex | undefined {
-    return this.#indexes.get(ordinal);
+  /** Adds the values that the selected tasks have in this field to the counts. */
+  countBy(type: string, field: string, selected: Bitmap, counts: Map<StoredIndexValue, number>): void {
+    for (const table of this.#tables.get(type)?.values() ?? []) table.count(field, selected, counts);
   }
 
   /** The fields that tasks of this type have had. */
@@ -67,7 +82,12 @@ export class FieldIndex {
     let query = this.#queries.get(key);
     if (query === undefined) {
       query = { type, where, matching: new Bitmap(), unindexed: new Bitmap() };
-      for (const ordinal of positionsIn([ofType])) classify(query, ordinal, this.#indexes.get(ordinal));
+      query.unindexed.setCommon([ofType]);
+      for (const table of this.#tables.get(type)?.values() ?? []) {
+        if (!isIndexed(table.sample, where)) continue;
+        query.unindexed.clearAll(table.members);
+        table.select(where.conditions, query.matching);
+      }
     }
     this.#queries.delete(key);
     this.#queries.set(key, query);
@@ -81,7 +101,15 @@ export class FieldIndex {
     const fields = getOrMake(this.#fields, type, () => new Set<string>());
     for (const field in index.values) fields.add(field);
     if (index.error !== undefined) getOrMake(this.failing, type, () => new Set<number>()).add(ordinal);
+    else {
+      const tables = getOrMake(this.#tables, type, () => new Map<string, FieldTable>());
+      getOrMake(tables, shapeOf(index), () => new FieldTable(index)).add(ordinal, index);
+    }
   }
+}
+
+function shapeOf({ version, values }: TaskIndex): string {
+  return `${version} ${Object.keys(values).join()}`;
 }
 
 function classify(

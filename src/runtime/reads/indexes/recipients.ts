@@ -1,15 +1,19 @@
 /** Selects the tasks of `sendMany`. Each member may interrupt or throw like `findCold`. */
 import type { Problem } from '../../../domain/base/errors.ts';
+import { endStatuses } from '../../../domain/base/statuses.ts';
 import { idOf } from '../../../domain/fleet/task-table.ts';
 import type { BulkSend } from '../../../domain/messages/bulk-sends-model.ts';
 import type { BulkRecipient } from '../../../domain/messages/decide-bulk-send.ts';
 import { unindexedFor } from '../../../domain/tasks/filters.ts';
 import { select } from '../../../lib/bitmap.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Catalog, CatalogFilter } from './catalog.ts';
 import { refusalOfUnindexed } from './selection.ts';
 import { scanUnindexed, unindexedIn, type ListSource } from './task-counts.ts';
 
 type Range = Pick<BulkSend, 'next' | 'end'>;
+
+const aboutToRun: readonly string[] = ['pending', 'assigned', 'running'];
 
 export interface FoundRecipient extends BulkRecipient {
   readonly place: 'open' | 'failed' | 'cold';
@@ -23,6 +27,8 @@ export interface Recipients {
   readonly count: (range: Range) => number;
   /** Refuses while `where` cannot judge an open task in the range. Returns null otherwise. */
   readonly openUnindexed: (range: Range) => Problem | null;
+  /** Whether the oldest of those tasks was submitted after this time, and is in its first attempt or waits for it. */
+  readonly areUnindexedNew: (range: Range, since: number) => boolean;
   readonly unindexed: () => { readonly unindexed?: number };
 }
 
@@ -34,9 +40,18 @@ export function recipientsOf(source: ListSource, filter: CatalogFilter): Recipie
       source.findCold({ filter });
     },
     first: (range, count) => firstIn(source, filter, range, count),
-    count: (range) => countIn(source, filter, range, () => true),
-    openUnindexed: (range) =>
-      rest && refusalOfUnindexed(countIn(source, rest, range, ({ place }) => place === 'open')),
+    count: (range) => countIn(source, filter, range, ['open', 'failed']),
+    openUnindexed: (range) => rest && refusalOfUnindexed(countIn(source, rest, range, ['open'])),
+    areUnindexedNew: (range, since) => {
+      const oldest = rest && inMemory(source.catalog, rest, range).find(({ place }) => place === 'open');
+      const task = oldest ? source.catalog.taskAt(oldest.ordinal) : undefined;
+      return (
+        task !== undefined &&
+        task.submittedAt > since &&
+        task.attempt <= 1 &&
+        aboutToRun.includes(task.status)
+      );
+    },
     unindexed: () => unindexedIn(source, filter),
   };
 }
@@ -56,17 +71,20 @@ function firstIn(
   return found.sort((a, b) => a.ordinal - b.ordinal).slice(0, take);
 }
 
-/** `counts` tests those in memory. All cold matches count. */
+/** `groups`: which of those in memory count. All cold matches count. */
 function countIn(
   { catalog, findCold }: ListSource,
   filter: CatalogFilter,
-  range: Range,
-  counts: (recipient: FoundRecipient) => boolean,
+  { next, end }: Range,
+  groups: readonly ('open' | 'failed')[],
 ): number {
-  const cold = findCold({ filter })?.ordinals;
-  const start =
-    cold === undefined ? 0 : Math.max(0, cold.countBelow(range.end) - cold.countBelow(range.next));
-  return inMemory(catalog, filter, range).reduce((count, each) => count + Number(counts(each)), start);
+  const { status } = filter;
+  const own = status === undefined ? undefined : (endStatuses.find((each) => each === status) ?? 'open');
+  const sets = groups
+    .filter((group) => group === (own ?? group))
+    .map((group) => catalog.matching({ ...filter, status: status ?? group }));
+  const cold = findCold({ filter })?.ordinals ?? [];
+  return sumOf([sets, cold].flat(), (set) => Math.max(0, set.countBelow(end) - set.countBelow(next)));
 }
 
 function* inMemory(catalog: Catalog, filter: CatalogFilter, { next, end }: Range): Generator<FoundRecipient> {

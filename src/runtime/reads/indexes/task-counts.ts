@@ -1,7 +1,7 @@
 /** Exact counts of the tasks that match a filter, however many there are. */
 import { invalidField } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
-import { indexOf, type StoredIndexValue, type TaskIndex } from '../../../domain/base/task-index.ts';
+import { indexOf, type StoredIndexValue } from '../../../domain/base/task-index.ts';
 import { unindexedFor } from '../../../domain/tasks/filters.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
 import { COUNT_GROUPS_MAX, type TasksPage } from '../../../wire/views/list-pages.ts';
@@ -33,16 +33,14 @@ export function countTasks(
 ): Pick<TasksPage, 'total' | 'groups'> {
   const cold = findCold({ filter, by });
   const counts = new Map<StoredIndexValue, number>(cold?.byValue);
-  let total = cold?.ordinals.count ?? 0;
-  const add = (index: TaskIndex | undefined): void => {
-    total += 1;
-    if (by === undefined) return;
-    const value = index?.values[by] ?? null;
-    counts.set(value, (counts.get(value) ?? 0) + 1);
-  };
-  for (const ordinal of catalog.ordinals(filter)) add(catalog.fields.at(ordinal));
-  for (const task of archived) add(indexOf(task));
+  const inMemory = catalog.matching(filter);
+  const total = (cold?.ordinals.count ?? 0) + inMemory.count + archived.length;
   if (by === undefined) return { total };
+  catalog.fields.countBy(filter.type ?? '', by, inMemory, counts);
+  for (const task of archived) {
+    const value = indexOf(task)?.values[by] ?? null;
+    counts.set(value, (counts.get(value) ?? 0) + 1);
+  }
   const groups = Array.from(counts, ([value, count]) => ({ value, count })).sort((a, b) => b.count - a.count);
   return { total, groups: groups.slice(0, COUNT_GROUPS_MAX) };
 }
