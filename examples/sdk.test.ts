@@ -530,6 +530,20 @@ test('fleet.actor', async () => {
   await host.leave();
 });
 
+test('fleet.migrate', async () => {
+  const meter = { state: () => ({ kWh: 0 }), methods: { read: () => null } };
+  const [plain, indexed] = [
+    defineActor('meter', meter),
+    defineActor('meter', { ...meter, index: { kWh: ({ kWh }) => kWh } }),
+  ];
+  const before = await joinFleet({ id: 'metering', tasks: [plain.handle()] });
+  await fleet.actor(plain, 'hall').call('read');
+  await before.leave();
+  const after = await joinFleet({ id: 'metering', tasks: [indexed.handle()] });
+  expect(await fleet.migrate(indexed)).toEqual({ count: 1, failed: [], remaining: 0 });
+  await after.leave();
+});
+
 test('fleet.named', async () => {
   const nightly = fleet.named(scan, 'nightly');
   const { isStarted } = await nightly.send({ type: 'hint' }, { orStart: { path: '/etc' } });

@@ -20,6 +20,8 @@ import { addGraph } from './commands/graph.ts';
 import { addHistory } from './commands/history.ts';
 import { addInit } from './commands/init.ts';
 import { addLimit, addLimits } from './commands/limits.ts';
+import { addMigrate } from './commands/migrate.ts';
+import { addSendMany } from './commands/send-many.ts';
 import { addLowerVersion } from './commands/lower-version.ts';
 import { addMcp } from './commands/mcp.ts';
 import { addOpen } from './commands/open.ts';
@@ -77,7 +79,6 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   cancel: ['Tasks:', addCancel],
   cancelMany: { omitted: '`cancel` takes a filter' },
   delete: ['Tasks:', addDelete],
-  sendMany: { omitted: 'only the SDK offers it' },
   deleteMany: { omitted: '`delete` takes a filter' },
   retry: ['Tasks:', addRetry],
   retryMany: { omitted: '`retry` takes a filter' },
@@ -86,6 +87,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   answerWaits: ['Tasks:', addCall, addState, addRequest],
   instanceWaits: { omitted: '`send` and `snapshot` use it' },
   send: ['Tasks:', addSend],
+  sendMany: ['Tasks:', addSendMany],
   workflow: ['Tasks:', addTries],
   instancePoll: ['Tasks:', addSnapshot],
   instanceHistory: { omitted: '`history` shows it for an instance' },
@@ -110,6 +112,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   trigger: ['Fleet:', addElect],
   adminCommands: ['Fleet:', addAdminCommands],
   replayInput: ['Fleet:', addCheck],
+  migrate: ['Fleet:', addMigrate],
   lowerVersion: ['Fleet:', addLowerVersion],
   seekSource: ['Fleet:', addSource],
   removeSource: { omitted: '`source remove` sends it' },

@@ -44,6 +44,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   state: ['conclave state account alice'],
   request: ['conclave request --type checkout --name order-17 --message \'{"type":"change","quantity":2}\''],
+  'send-many': [
+    'conclave send-many --type charger --where model=X --message @update.json --key wave-1 --limit 500',
+  ],
   'cancel-reminder': ['conclave cancel-reminder --type order --name order-17 --reminder expiry'],
   send: [
     'conclave send 01M8343JPDZWZFWX0000000000 --message \'{"type":"closed"}\'',
@@ -75,6 +78,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   limits: ['conclave limits'],
   settings: ['conclave settings', 'conclave settings reset endedRunsMs'],
   check: ['conclave check ./handlers.js', 'conclave check ./handlers.js --task-timeout 2m --json'],
+  migrate: ['conclave migrate charger --dry-run', 'conclave migrate charger'],
   'lower-version': [
     'conclave lower-version order 1 --dry-run',
     "conclave lower-version order 1 --reason 'rolled back'",

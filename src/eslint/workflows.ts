@@ -57,7 +57,7 @@ export function isWait({ kind }: RecordedCall): boolean {
 
 /** Whether it takes `undo` and `commits`. */
 export function isEffect({ kind }: RecordedCall): boolean {
-  return ['step', 'call', 'request', 'send', 'start'].includes(kind);
+  return ['step', 'call', 'request', 'send', 'sendMany', 'start'].includes(kind);
 }
 
 export class Workflows {

@@ -12,6 +12,8 @@ export interface Grants {
   readonly propose: boolean;
   /** The model may cancel a task, after a person confirms. */
   readonly cancel: boolean;
+  /** The model may send a message to all tasks that match a filter, after a person confirms. */
+  readonly sendMany: boolean;
   /** The name that the model votes under, or null if it may not vote. */
   readonly voter: string | null;
   /** `voter` also stands for the spellings that differ from it in the case of A to Z. */
@@ -27,5 +29,6 @@ export const readOnly: Grants = {
   call: [],
   propose: false,
   cancel: false,
+  sendMany: false,
   voter: null,
 };

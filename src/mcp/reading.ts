@@ -62,15 +62,22 @@ export const findTasks = toolOf({
   name: 'find_tasks',
   description: 'Lists matching tasks, newest first. Use explain_task for payloads and results.',
   hints,
-  takes: Closed({ status, ...pick(TasksSchema.properties, ...taskFilterNames, 'archived'), cursor, limit }),
+  takes: Closed({
+    status,
+    ...pick(TasksSchema.properties, ...taskFilterNames, 'archived', 'count', 'by'),
+    cursor,
+    limit,
+  }),
   says: {
     status: '`open`: all that have not ended',
     ...mapTaskFilters(({ help }) => help),
     archived: 'older ended runs instead; follow `next` past empty pages',
+    count: 'only count the tasks, exactly',
+    by: 'count by this indexed field of the type',
     ...page,
   },
   gives: shapes.tasks,
-  run: async ({ ask }, { limit: most = PAGE_ITEMS, archived, ...filter }) =>
+  run: async ({ ask }, { limit: most = PAGE_ITEMS, archived, count, ...filter }) =>
     withWarnings(
       ask,
       filter,
@@ -78,6 +85,7 @@ export const findTasks = toolOf({
         ask('tasks', {
           ...filter,
           ...(archived === true && { archived }),
+          ...((count === true || filter.by !== undefined) && { count: true }),
           order: 'newest',
           limit: size,
         }),

@@ -14,6 +14,7 @@ import {
 } from './reading.ts';
 import type { Tool } from './tool.ts';
 import { cancelTool, proposeTool, submitTool, voteTool } from './writing.ts';
+import { sendManyTool } from './send-many.ts';
 import { readValue } from './read-value.ts';
 import { readOutput } from './read-output.ts';
 import { actorState, callTool, cancelReminderTool, sendTools } from './messages.ts';
@@ -45,7 +46,8 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   cancelMany: forOperators,
   delete: forOperators,
   deleteMany: forOperators,
-  sendMany: forOperators,
+  sendMany: ({ sendMany }) => (sendMany ? sendManyTool : null),
+  migrate: forOperators,
   send: (grants) => (grants.send.length === 0 ? null : sendTools(grants)),
   outcomeWaits: { omitted: 'wait_for_task waits for one task' },
   answerWaits: (grants) => (grants.call.length === 0 ? null : callTool(grants)),

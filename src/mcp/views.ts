@@ -250,7 +250,7 @@ export const shapes = {
         tasks: Type.Array(ListedTaskSchema),
         total,
         next,
-        ...pick(TasksPageSchema.properties, 'archivedRuns', 'unindexed'),
+        ...pick(TasksPageSchema.properties, 'archivedRuns', 'unindexed', 'groups'),
         warnings,
       },
       closed,

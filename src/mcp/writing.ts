@@ -188,7 +188,7 @@ function subjectLines(proposal: ProposalView): string[] {
   ].map(visibleLine);
 }
 
-function valueText(value: unknown): string {
+export function valueText(value: unknown): string {
   const json = JSON.stringify(value ?? null);
   const shown = truncated(json, VALUE_MAX);
   return visibleLine(

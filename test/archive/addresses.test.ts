@@ -24,7 +24,7 @@ const notOnTasks = new Set([...adminCommandNames, 'agent', 'proposal', 'vote']);
 /** They push their results to a session. `operations.test.ts` covers them through the SDK. */
 const sessions = new Set(['outcomeWaits', 'instanceWaits']);
 /** The writes that leave an archived run where it is. */
-const withoutRecall = new Set(['cancelMany', 'retryMany', 'sendMany']);
+const withoutRecall = new Set(['cancelMany', 'retryMany', 'sendMany', 'migrate']);
 /** What a valid request needs beyond `sampleOf`. */
 const extraFields = { delete: { delete: true } };
 

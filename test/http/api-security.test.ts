@@ -241,6 +241,7 @@ describe('API5, function level', () => {
     cancelTasks: 'operate',
     retryTasks: 'operate',
     deleteTasks: 'operate',
+    sendToTasks: 'operate',
     propose: 'operate',
     castBallot: 'operate',
     setSchedule: 'operate',

@@ -17,7 +17,7 @@ const table = {
   'read page': `getTaskOutput getTaskOutputByName getChatTurns getChatTurnsByName getSnapshots getSnapshotsByName getActorState
     getActorStateByName`,
   operate: `cancelTask retryTask deleteTask cancelTasks retryTasks deleteTasks cancelReminder cancelReminderByName propose
-    setSchedule removeSchedule runSchedule`,
+    setSchedule removeSchedule runSchedule sendToTasks`,
   'operate vote': 'castBallot',
   'operate send page': 'sendMessage sendMessageByName requestSnapshot requestSnapshotByName',
   'operate call page': 'callActor callActorByName',

@@ -135,6 +135,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/requests',
     'POST /coordination/tasks/retry',
+    'POST /coordination/tasks/send-many',
     'POST /coordination/tasks/{task_id}/calls',
     'POST /coordination/tasks/{task_id}/cancel-reminder',
     'POST /coordination/tasks/{task_id}/delete',

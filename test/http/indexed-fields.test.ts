@@ -1,6 +1,7 @@
 /** The filter `where` over HTTP and MCP, and as the command writes it. */
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import { expect, test } from 'vitest';
+import { hash } from 'node:crypto';
+import { expect, onTestFinished, test } from 'vitest';
 import { addCondition, conditionTexts } from '../../src/domain/tasks/where-text.ts';
 import { connectFleet, defineActor } from '../../src/index.ts';
 import { conclave } from '../support/command.ts';
@@ -50,6 +51,10 @@ test('lists, counts and bulk changes take where, and leave the names of fields a
     total: 1,
     unindexed: 0,
   });
+  expect(await assistant.call('find_tasks', { type: 'meter', by: 'is_high' })).toMatchObject({
+    total: 3,
+    groups: [{ value: true, count: 2 }, { count: 1 }],
+  });
 
   const run = async (words) =>
     (
@@ -68,6 +73,81 @@ test('lists, counts and bulk changes take where, and leave the names of fields a
     ).stdout;
   expect(await run('--where kWh<10 --where is_high=true')).toMatch(/kWh=9 is_high=true[^]*1 of 1 shown/);
   expect(await run('--by is_high')).toMatch(/true +2\s+false +1\s+3 tasks/);
+});
+
+test('a past state has the values of its time', async () => {
+  const site = await open({ agents: [{ id: 'ada', tasks: [meter.handle()] }] });
+  const add = async () =>
+    (
+      await site.call(`${root}/tasks/calls`, {
+        json: { task_type: 'meter', name: 'm', method: 'add', argument: 4 },
+      })
+    ).body;
+  const { as_of: earlier } = await add();
+  await add();
+  const get = async (query) => (await site.call(`${root}/tasks?type=meter&${query}`)).body;
+  const at = `at=${earlier.sequence}`;
+  expect(await get(`where={"is_high":false}&${at}`)).toMatchObject({
+    items: [{ index: { kWh: 4 } }],
+    unindexed: 0,
+  });
+  expect(await get('where={"is_high":false}')).toMatchObject({ total: 0 });
+  expect((await get(`count=true&by=kWh&${at}`)).groups).toEqual([{ value: 4, count: 1 }]);
+  expect(await get(`where={"other":1}&${at}`)).toMatchObject({ code: 'INVALID' });
+});
+
+test('HTTP, MCP and the command send to many tasks, for whoever may make a bulk change', async () => {
+  const secret = (name) => name.padEnd(32, 'x');
+  const tokens = [
+    { name: 'olga', scopes: ['read', 'operate'] },
+    { name: 'blind', scopes: ['operate'] },
+    { name: 'narrow', scopes: ['read'], send: ['meter'], call: ['meter'] },
+  ].map((each) => ({ ...each, sha256: hash('sha256', secret(each.name)) }));
+  const site = await open({ agents: [{ id: 'ada', tasks: [meter.handle()] }], http: { tokens } });
+  const fleet = await connectFleet({
+    servers: site.servers,
+    fleet: site.fleet,
+    timeoutMs: PATIENCE_MS,
+  });
+  onTestFinished(() => fleet.close());
+  const meters = ['a', 'b', 'c'].map((name) => fleet.actor(meter, name));
+  for (const each of meters) await each.call('add', 0);
+  const readings = () => Promise.all(meters.map((each) => each.call('add', 0)));
+  const message = { type: 'add', argument: 1 };
+  const bearer = (name) => ({ Authorization: `Bearer ${secret(name)}` });
+  const post = (name, more = {}) =>
+    site.call(`${root}/tasks/send-many`, {
+      json: { task_type: 'meter', message, ...more },
+      headers: { ...bearer(name), 'Idempotency-Key': 'wave' },
+    });
+  const where = { is_high: false };
+  expect([(await post('narrow')).status, (await post('blind', { where })).status]).toEqual([403, 403]);
+  expect((await post('olga', { where, dry_run: true })).body).toMatchObject({ count: 3, unindexed: 0 });
+  for (const _ of [1, 2])
+    expect((await post('olga', { where, limit: 2 })).body).toMatchObject({ count: 2, unreached: [] });
+  expect(await readings()).toEqual([1, 1, 0]);
+
+  const assistant = (name, person) =>
+    assistantOn(
+      new StreamableHTTPClientTransport(new URL('/mcp', site.http.url), {
+        requestInit: { headers: bearer(name) },
+      }),
+      { revision: '2026-07-28', person },
+    );
+  const call = { key: 'k', type: 'meter', where: { kWh: 0 }, message };
+  await expect((await assistant('narrow', true)).call('send_many', call)).rejects.toThrow(/send_many/);
+  expect(await (await assistant('olga', false)).call('send_many', call)).toMatch(/^FORBIDDEN/);
+  const willing = await assistant('olga', true);
+  expect(await willing.call('send_many', call)).toMatchObject({ count: 1 });
+  expect(willing.asked).toEqual([expect.stringContaining('1 task of type meter')]);
+
+  const run = (...words) =>
+    conclave([...words, '--servers', site.servers, '--fleet', site.fleet, '--timeout', '2m']);
+  const send = ['send-many', '--type', 'meter', '--message', JSON.stringify(message), '--key', 'once'];
+  expect((await run(...send)).stderr).toContain('--yes');
+  for (const _ of [1, 2]) expect((await run(...send, '--yes')).stdout).toContain('3 tasks');
+  expect(await readings()).toEqual([2, 2, 2]);
+  expect((await run('migrate', 'meter')).stdout).toContain('all are up to date');
 });
 
 test('the conditions of the command add up, and can be written back', () => {

@@ -116,6 +116,7 @@ function bodiesFor(id: string, route: RouteOptions, { name }: Planted): readonly
     castBallot: [{ decision: 'approve' }],
     // A misspelled name would be answered with the nearest known one.
     cancelTasks: [{ task_type: 'wait' }, { agent: 'adb' }],
+    sendToTasks: [{ task_type: 'wait', message: 1 }],
     retryTasks: [{ task_type: 'fail' }, { code: 'TIMED_OUX' }],
     deleteTasks: [{ task_type: 'fail' }, { agent: 'adb' }],
   };

@@ -21,7 +21,12 @@ const unmeasured = {
     '[failed or diverged ones]',
   ],
   'follow from settings; see full-fleet.test.ts and small-ledger.test.ts': ['ledger size', 'snapshot size'],
-  'need more tasks than a small fleet has': ['a bulk change by', 'tasks that one request of `lowerVersion`'],
+  'need more tasks than a small fleet has': [
+    'a bulk change by',
+    'tasks that one request of `lowerVersion`',
+    'tasks that one request of `migrate`',
+    'operations of `sendMany`',
+  ],
   'count failures, not input': [
     'losses together with other tasks',
     'consecutive losses',

@@ -413,4 +413,14 @@ export const tasks: readonly Mutant[] = [
       "a workflow's step does not begin again when its progress has expired",
     ),
   },
+  {
+    breaks: 'a call that shares the attempt of a migration does not count for idleMs',
+    file: 'src/domain/workflows/apply-workflow.ts',
+    find: 'read !== undefined && durable.idleSince !== undefined',
+    replace: 'read === undefined && durable.idleSince === -1',
+    tests: of(
+      'simulation/versions/migrate',
+      'a call that shares the attempt of a migration restarts the idle time',
+    ),
+  },
 ];

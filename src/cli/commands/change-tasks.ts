@@ -364,7 +364,7 @@ function tasksOf(count: number): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'task' : 'tasks'}`;
 }
 
-function isConfirmed(question: string): Promise<boolean> {
+export function isConfirmed(question: string): Promise<boolean> {
   if (!process.stdin.isTTY)
     throw invalidField('yes', 'is required when standard input is not a terminal: pass --yes');
   return confirm(question);

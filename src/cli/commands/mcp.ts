@@ -13,7 +13,7 @@ interface Options {
   readonly voter?: string;
 }
 
-const operations = ['submit', 'send', 'call', 'propose', 'vote', 'cancel'] as const;
+const operations = ['submit', 'send', 'call', 'propose', 'vote', 'cancel', 'send-many'] as const;
 interface Allowed {
   readonly operation: (typeof operations)[number];
   /** Allowed task types, or null for any. */
@@ -22,8 +22,8 @@ interface Allowed {
 
 const help = `
 An AI assistant starts this command itself; see docs/guides/ai-agents.md for the configuration.
-Without --allow, access is read-only. A person must confirm each cancellation, and each vote on a proposal
-that names the voter as a person.`;
+Without --allow, access is read-only. A person must confirm each cancellation, each message to many tasks,
+and each vote on a proposal that names the voter as a person.`;
 
 export function addMcp(program: Command): void {
   program
@@ -78,6 +78,7 @@ function grantsOf({ allow = [], approval = false, voter }: Options): Grants {
     hasApproval: approval,
     propose: may.has('propose'),
     cancel: may.has('cancel'),
+    sendMany: may.has('send-many'),
     voter: voter ?? null,
   };
 }

@@ -1,6 +1,11 @@
-/** The flags that select tasks, shared by `tasks`, `failures`, `cancel` and `retry`. */
+/** The flags that select tasks, shared by `tasks`, `failures`, and the bulk changes. */
 import type { Command } from 'commander';
-import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domain/tasks/filters.ts';
+import {
+  FILTER_TEXT_MAX,
+  mapTaskFilters,
+  taskFilterNames,
+  type TaskFilterRow,
+} from '../../domain/tasks/filters.ts';
 import { kebabCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
@@ -10,8 +15,9 @@ import { integer, name, text, withDate, type Parser } from './values.ts';
 const WHERE_HELP = `of --type whose indexed field matches, such as model=X, 'firmware<2' or 'site=["a","b"]'; repeatable`;
 
 /** Adds a flag for each filter, and returns the command. */
-export function withTaskFilters(command: Command): Command {
+export function withTaskFilters(command: Command, names = taskFilterNames): Command {
   mapTaskFilters(({ value, placeholder, help }, filter) => {
+    if (!names.includes(filter)) return command;
     const flag = kebabCase(filter);
     if (value === 'flag') return command.option(`--${flag}`, `tasks ${help}`);
     const syntax = `--${flag} <${placeholder}>`;

@@ -128,6 +128,7 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
       const sender = senderAfter(state, task, read);
       if (sender !== durable.lastSender) durable.lastSender = sender;
     }
+    if (read !== undefined && durable.idleSince !== undefined) durable.idleSince = undefined;
     if (read !== undefined)
       for (const number of read)
         removeMessage(durable, present(durable.mailbox.get(number), 'unread message of task ', id));
@@ -331,7 +332,12 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   forgetUsedTries(task);
   if (durable.retry !== undefined) durable.retry = undefined;
   noteCleanupWaits(state, durable);
-  if (state.format >= introducedIn.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
+  if (
+    state.format >= introducedIn.enteredTimes &&
+    durable.states.length === 0 &&
+    durable.idleSince === undefined
+  )
+    durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isTimeUp = (wake.at ?? Infinity) <= state.at && wake.isHeld !== true;
   const isDue = isTimeUp || durable.late !== undefined || missedCleanup;

@@ -133,6 +133,7 @@ export function wakeProblem(state: FleetState, { id, cause }: EventOf<'task.woke
   const task = state.tasks.get(id);
   if (cause === 'offer') return state.diverged.has(id) ? null : `task ${id} is offered, but has not diverged`;
   if (task === undefined || state.waking.has(id)) return null;
+  if (cause === 'migration' && task.durable?.call === undefined) return null;
   if (cause === 'retry' && task.durable?.wake?.isRetry === true) return null;
   const isDue = (task.dueAt ?? Infinity) <= state.at && !lacksItsName(state, task);
   return isDue ? null : `task ${id} is woken without a reason`;

@@ -37,6 +37,7 @@ export const durableFields = {
   hasMarks: { stored: 'added', successor: 'keep', fresh: 'keep' },
   window: { stored: 'added', successor: 'drop', fresh: 'keep' },
   idleUntil: { stored: 'added', successor: 'drop', fresh: 'keep' },
+  idleSince: { stored: 'added', successor: 'drop', fresh: 'drop' },
   callAt: { stored: 'added', successor: 'drop', fresh: 'keep' },
   droppedIn: { stored: 'added', successor: 'drop', fresh: 'keep' },
   assignedUpTo: { stored: 'added', successor: 'drop', fresh: 'keep' },

@@ -203,7 +203,16 @@ export interface Decline {
  * `retry`: the pause of a step ends early.
  */
 export type WakeCause = (typeof wakeCauses)[number];
-export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup', 'offer', 'retry'] as const;
+export const wakeCauses = [
+  'time',
+  'message',
+  'child',
+  'name',
+  'cleanup',
+  'offer',
+  'retry',
+  'migration',
+] as const;
 
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 

@@ -29,6 +29,7 @@ const idsAndStatuses: ReadonlySet<string> = new Set([
     'skipped_after_hook',
     'with_unread',
     'last_tries',
+    'unreached',
   ],
   // Whoever may send a request gets its answer.
   'answer',

@@ -30,7 +30,9 @@ export function auditedAsk(
     if (writes < tools.length && reply.statusCode < 400) write({}, 'NOT_RUN');
   });
   return async (operation, body, onRepeat) => {
-    if (isRead(operation)) return ask(operation, body);
+    // A tool counts with a dry run before it asks the person.
+    if (isRead(operation) || (body as { readonly dryRun?: unknown }).dryRun === true)
+      return ask(operation, body);
     writes += 1;
     const target = { operation, ...loggableIn(body, ofRequest) };
     try {

@@ -12,7 +12,7 @@ import type { Answer, AskOptions, Caller, TaskInput } from '../../sdk/client.ts'
 import { GENERATED_KEY_HEADER, WIRE_REQUEST_ID_HEADER } from '../../wire/messages/headers.ts';
 import { callerHeader } from '../../wire/subjects.ts';
 import {
-  submittingSubjects,
+  submittingOperations,
   type AnswerTo,
   type OperationName,
   type RequestBody,
@@ -82,10 +82,10 @@ export function writesOf({ caller, readReplica, verifier, clock, freshKey }: Wri
   ): Promise<Answer<AnswerTo<V>>> => {
     const send = (isVerified: boolean): Promise<Answer<AnswerTo<V>>> =>
       caller.ask(operation, body, { ...options, headers: headersOf(request, key), isVerified });
-    // A leader of the previous release takes no proposal on the subject for verified requests.
-    const mayVerify = operation !== 'propose' || readReplica.state.format >= formatFor.requesters;
-    const hasSubmitter =
-      mayVerify && request.identity !== null && submittingSubjects.some((each) => each === operation);
+    // A leader of the previous release takes only submits and single messages on the subject for verified requests.
+    const isNewer = operation === 'propose' || operation === 'sendMany';
+    const mayVerify = !isNewer || readReplica.state.format >= formatFor.requesters;
+    const hasSubmitter = mayVerify && request.identity !== null && submittingOperations.includes(operation);
     // A team counts on no other subject, so its ballot has no fallback.
     const isOfTeam = operation === 'vote' && 'team' in body;
     const answer = await (hasSubmitter && verifier !== null ? verifier(send) : send(isOfTeam));

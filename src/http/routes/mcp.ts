@@ -86,6 +86,7 @@ function grantsOf(identity: Identity | null): Grants {
     hasApproval: false,
     propose: true,
     cancel: true,
+    sendMany: true,
     voter: name,
     foldsCase,
     teams,

@@ -4,6 +4,7 @@ import { offered, type Surface } from '../../wire/surfaces.ts';
 import type { Backend } from '../backend.ts';
 import { addAgent, addAgents } from './agents.ts';
 import { addBulkCancel, addBulkDelete, addBulkRetry } from './bulk.ts';
+import { addBulkSend } from './bulk-send.ts';
 import { addBallots, addProposal, addProposals, addPropose } from './consensus.ts';
 import { addElection, addTrigger } from './election.ts';
 import { addFailures, addTypes } from './failures.ts';
@@ -36,7 +37,8 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   cancel: [addCancel],
   cancelMany: [addBulkCancel],
   delete: [addDelete],
-  sendMany: { omitted: 'only the SDK offers it' },
+  sendMany: [addBulkSend],
+  migrate: { omitted: 'it can take hours, so only the command and the SDK offer it' },
   deleteMany: [addBulkDelete],
   retry: [addRetry],
   retryMany: [addBulkRetry],

@@ -14,6 +14,7 @@ import {
   TermViewSchema,
 } from '../../wire/views/history.ts';
 import { BulkDeleteInputSchema, BulkRetrySchema, BulkSchema } from '../../wire/messages/tasks.ts';
+import { BulkSendInputSchema } from '../../wire/messages/bulk-send.ts';
 import { ProposeSchema, VoteSchema } from '../../wire/messages/votes.ts';
 import { ApprovalSchema, TaskSchema } from '../../wire/messages/submit.ts';
 import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../../wire/views/failures.ts';
@@ -135,6 +136,14 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [BulkSchema, bulkFields],
   [BulkDeleteInputSchema, bulkFields],
   [BulkRetrySchema, bulkFields],
+  [
+    BulkSendInputSchema,
+    {
+      ...bulkFields,
+      message: says('any JSON; for actors, like {"type":"deposit","argument":5}'),
+      limit: says('the most tasks that get the message, over all requests with the idempotency key'),
+    },
+  ],
   [
     TaskViewSchema,
     {
@@ -272,6 +281,7 @@ export const shapes = {
   bulkInput: shape(BulkSchema),
   bulkDeleteInput: shape(BulkDeleteInputSchema),
   bulkRetryInput: shape(BulkRetrySchema),
+  bulkSendInput: shape(BulkSendInputSchema),
   lowering: shape(LowerSchema),
   taskToken: shape(TaskTokenSchema),
 };

@@ -78,6 +78,7 @@ import { settingsView } from './views/settings-view.ts';
 import { withEmptySeats } from './views/panel-view.ts';
 import type { Resolved, TaskChoice } from '../../domain/tasks/filters.ts';
 import { resolveFilter } from './indexes/resolve-filter.ts';
+import { outdatedOf, type Outdated } from './indexes/outdated.ts';
 import { recipientsOf, type Recipients } from './indexes/recipients.ts';
 import type { ListSource } from './indexes/task-counts.ts';
 import type { FindCold } from './cold/cold-matches.ts';
@@ -289,6 +290,10 @@ export class Queries {
 
   recipients(filter: CatalogFilter): Recipients {
     return recipientsOf(this.#lists(), filter);
+  }
+
+  outdated(type: string): Outdated {
+    return outdatedOf(this.#lists(), type);
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {

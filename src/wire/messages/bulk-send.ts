@@ -1,5 +1,5 @@
 /** The schemas of `sendMany`: one message to each task that matches a filter. */
-import { omitted } from '../../domain/base/field-tables.ts';
+import { omitted, picked } from '../../domain/base/field-tables.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id, key, TypeName } from './fields.ts';
@@ -37,12 +37,35 @@ export const BulkSendSchema = Closed({
   skipUnindexed: BulkSchema.properties.skipUnindexed,
 });
 
+/** What a caller of the HTTP API gives. The server adds the rest. */
+export const BulkSendInputSchema = Closed({
+  ...recipientFilter,
+  ...picked(BulkSendSchema.properties, [
+    'message',
+    'carried',
+    'minVersion',
+    'limit',
+    'dryRun',
+    'skipUnindexed',
+  ]),
+});
+
 /** The counts are those of the whole operation. */
-export const BulkSendAnswerSchema = Type.Object({
-  count: Count,
+export const BulkSendResultSchema = Closed({
+  count: Type.Integer({ minimum: 0, description: 'tasks that were sent the message, or would be' }),
   unreached: Type.Array(
     Type.Object({ reason: Type.Enum(['failed', 'mailboxFull']), count: Count, example: Type.String() }),
+    { description: 'matching tasks that could not take it, by reason, with the id of the first' },
   ),
-  unindexed: Type.Optional(Count),
+  unindexed: Type.Optional(
+    Type.Integer({
+      minimum: 0,
+      description: 'only with where: unindexed tasks that match the rest of the filter',
+    }),
+  ),
+});
+
+export const BulkSendAnswerSchema = Type.Object({
+  ...BulkSendResultSchema.properties,
   isDone: Type.Boolean(),
 });

@@ -134,7 +134,7 @@ const sdk = {
   others: words(`
     handle named constructor toString close onEvent failures types type storage schedule schedules runSchedule statecharts check propose
     openProposal decision proposal proposals vote agent agents drain retire pause resume remove limit limits status election elect metrics
-    seekSource removeSource settings resetSetting`),
+    seekSource removeSource settings resetSetting migrate`),
 };
 
 const python = {
@@ -196,6 +196,9 @@ const command = {
     ),
     call: keyed('ring 1', (run, { key }) => run(`call till ${key} ring --key ${key}`)),
     'cancel-reminder': write('false', (run, { id }) => run(`cancel-reminder ${id} --reminder due`)),
+    'send-many': write(/"count": ?0|for 0 tasks/, (run, { name }) =>
+      run(`send-many --type ${type} --name ${name} --message ${message} --yes`),
+    ),
     'lower-version': write(/count|completed/, (run, { name }) =>
       run(`lower-version ${type} 1 --task ${name}`),
     ),
@@ -205,7 +208,7 @@ const command = {
   others: words(`
     replay up open agent serve mcp token failures types type storage schedule unschedule schedules run-schedule statecharts propose vote
     proposals proposal status watch agents limit limits settings elect pause drain retire resume remove check accept-loss events fleets backup
-    restore doctor try-agent verify decode schema graph init config completion source`),
+    restore doctor try-agent verify decode schema graph init config completion source migrate`),
 };
 
 const byName = (name, of = type) => `task_type=${of}&name=${name}`;
@@ -260,6 +263,9 @@ const http = {
     retryTasks: write('count', (call, { id }) => call('tasks/retry', { json: { ids: [id] } })),
     deleteTask: deletion('200', (call, { id }) => call(`tasks/${id}/delete`, { method: 'POST' })),
     deleteTasks: deletion('"count":1', (call, { id }) => call('tasks/delete', { json: { ids: [id] } })),
+    sendToTasks: write('"count":0', (call, { name }) =>
+      call('tasks/send-many', { json: { task_type: type, name, message: confirm } }),
+    ),
     sendMessage: write(ENDED, (call, { id }) => call(`tasks/${id}/messages`, { json: { message: confirm } })),
     sendMessageByName: write('ALREADY_ENDED', (call, { name }) =>
       call('tasks/messages', { json: { task_type: type, name, message: confirm, or_start: {}, once: true } }),
@@ -319,7 +325,7 @@ const mcp = {
     cancel_reminder: write('false', (call, { id }) => call('cancel_reminder', { id, reminder: 'due' })),
     cancel_task: write(ENDED, (call, { id }) => call('cancel_task', { id })),
   },
-  others: words('fleet_status list_agents list_failures list_proposals list_types vote'),
+  others: words('fleet_status list_agents list_failures list_proposals list_types vote send_many'),
 };
 
 export const surfaces = { wire, sdk, python, command, http, mcp };

@@ -1,4 +1,4 @@
-/** Filters with `where` give what a plain scan of the states gives: through crashes, a migration, cold tasks and at earlier entries. */
+/** Filters with `where` give what a plain scan of the states gives: through crashes, migrations, cold tasks and at earlier entries. */
 import { expect, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { charts } from '../../../actors/table.ts';
@@ -22,11 +22,13 @@ const chart = createMachine({
   on: { set: { actions: assign(({ event }) => event.fields) } },
   states: { link: toggle('link', 'up', 'down'), work: toggle('work', 'idle', 'busy') },
 });
-/** Version 2 counts levels in tens. */
+/** Each version counts levels in tens of the one before. */
 const chargerOf = (version) =>
   defineMachine('charger', chart, {
     version,
-    migrate: ({ context }) => ({ context: { ...context, level: context.level * 10 } }),
+    migrate: ({ context }, from) => ({
+      context: { ...context, level: context.level * 10 ** (version - from) },
+    }),
     index: { site: ({ context }) => context.site, level: ({ context }) => context.level },
   });
 
@@ -91,10 +93,22 @@ test.each(seedsOf({ large: 20, small: 1 }))('seed %d', async (seed) => {
     if (round % 3 === 1) {
       await pass(pick([0, 2, 5]));
       hostOf('ada').crash();
-      if (round === 4) version = 2;
+      if (round >= 4) version += 1;
       await join('ada', { tasks: [chargerOf(version).handle()] });
     }
     await requests;
+    // The first new version reaches the instances by their events, until its migration meets a crash.
+    if (round === 6 || round === 7) {
+      const migration = fleet.migrate('charger');
+      if (round === 6) {
+        await pass(pick([2, 10, 30]));
+        hostOf('ada').crash();
+        await join('ada', { tasks: [chargerOf(version).handle()] });
+      }
+      expect((await migration).failed).toEqual([]);
+      await pass(20 * SECOND);
+      expect((await fleet.countTasks({ type: 'charger', unindexed: true })).total).toBe(0);
+    }
     await pass(pick([SECOND, 20 * SECOND]));
     const snapshots = await Promise.all(instances.map((each) => each.snapshot()));
     // The repeated filters are answered from queries that the leader keeps up to date.
@@ -112,9 +126,10 @@ test.each(seedsOf({ large: 20, small: 1 }))('seed %d', async (seed) => {
     state.tasks.compress();
     const catalog = new Catalog(throughPages(state));
     catalog.build();
+    const source = { catalog, findCold: () => null };
     const resolved = resolveFilter(catalog, filter, state.at);
     const ids = Array.from(catalog.each(resolved), ({ spec }) => spec.id).sort();
-    expect({ ids, ...unindexedIn(catalog, resolved) }).toEqual(expected);
-    expect(countTasks(catalog, resolved).total).toBe(ids.length);
+    expect({ ids, ...unindexedIn(source, resolved) }).toEqual(expected);
+    expect(countTasks(source, resolved).total).toBe(ids.length);
   }
 });

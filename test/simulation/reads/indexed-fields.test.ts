@@ -41,6 +41,20 @@ describe('an actor', () => {
     ]);
   });
 
+  test('writes no more bytes than one without an index, in a call that changes no indexed value', async () => {
+    const bytesOfCall = async (definition) => {
+      const { one, entries } = await actorFleet({}, { definition });
+      await one.call('add');
+      const before = entries.length;
+      await one.call('add', 2);
+      // The two runs differ in their times and random keys, but not in the lengths of those.
+      const events = entries.slice(before).flatMap((entry) => entry.events);
+      return JSON.stringify(events, (_, value) => (typeof value === 'number' ? 0 : value)).length;
+    };
+    expect(await bytesOfCall({ index: { isOdd: index.isOdd } })).toBe(await bytesOfCall({}));
+    expect(await bytesOfCall({ index })).toBeGreaterThan(await bytesOfCall({}));
+  });
+
   test('stays indexed during a call with steps', async () => {
     const slow = async ({ state, step, sleep }) => {
       state.count = await step('read', () => 9);
@@ -216,7 +230,8 @@ describe('a workflow', () => {
       tasks: [{ id: runs[1].id }],
       unindexed: 1,
     });
-    expect((await fleet.deleteMany(filter)).count).toBe(1);
+    for (const dryRun of [true, false])
+      expect(await fleet.deleteMany(filter, { dryRun })).toMatchObject({ count: 1, unindexed: 1 });
     expect((await fleet.tasks({ type: sale, archived: true })).tasks).toHaveLength(2);
   });
 

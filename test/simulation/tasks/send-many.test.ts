@@ -79,6 +79,22 @@ test('it is refused while a task is unindexed, unless it is told to skip those',
   expect((await counts())[1]).toBe(11);
 });
 
+test('it waits for the first run of a new task, but not for long, nor for later tasks', async () => {
+  const { fleet, counter, pass } = await counters(1);
+  const filter = { type: counter, where: { count: 1 } };
+  await fleet.pause('*');
+  await fleet.actor(counter, 'new').send('add');
+  const sending = fleet.sendMany(filter, add);
+  await pass(SECOND);
+  await fleet.submit({ type: 'counter', name: 'later', delayMs: MINUTE });
+  await fleet.resume('*');
+  expect(await sending).toMatchObject({ count: 2, unindexed: 1 });
+  await pass(2 * MINUTE);
+  await fleet.pause('*');
+  await fleet.actor(counter, 'stuck').send('add');
+  await expect(fleet.sendMany(filter, add)).rejects.toMatchObject({ code: 'CONFLICT' });
+});
+
 test('it counts the tasks that cannot take the message, and leaves out those that are over', async () => {
   const job = async ({ payload }, { receive }) => {
     if (payload === 'fail') throw new DoNotRetry('no');

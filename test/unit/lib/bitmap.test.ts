@@ -46,8 +46,8 @@ function slowSelect(references: readonly Set<number>[], { skip, take, order, aft
 }
 
 describe('a bitmap', () => {
-  it('clears the numbers of another', () => {
-    fc.assert(
+  it('clears the numbers of another', async () => {
+    await fc.assert(
       fc.property(contents, contents, (one, other) => {
         const [a, b] = [made(one), made(other)];
         a.bitmap.clearAll(b.bitmap);

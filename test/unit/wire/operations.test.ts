@@ -19,6 +19,7 @@ test.each([
   ['cancel', { type: 'scan', message: null, sendMany: true }, 'sendMany'],
   ['retry', { id }, 'retry'],
   ['retry', { type: 'scan' }, 'retryMany'],
+  ['retry', { type: 'scan', migrate: true }, 'migrate'],
   ['workflow', { id }, 'workflow'],
   ['workflow', { id, waitMs: 0 }, 'instancePoll'],
   ['send', { session: 'a-session', request: 1 }, 'answerWaits'],

@@ -14,7 +14,7 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
 import { runsAmong, type ArchivedRun } from '../../../domain/retention/archived-drops.ts';
 import { BULK_STEP_MAX } from '../../../domain/tasks/decide-bulk.ts';
-import { matcherOf, taskFilterNames } from '../../../domain/tasks/filters.ts';
+import { matcherOf, taskFilterNames, unindexedFor } from '../../../domain/tasks/filters.ts';
 import type { Clock, Unavailable } from '../../../ports.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { mayHoldMatch } from '../../reads/archive/block-filter.ts';
@@ -47,6 +47,9 @@ export class DeletionScan {
   readonly #isDryRun: boolean;
   readonly #tests: Tests;
   readonly #found = new Map<number, Found>();
+  readonly #isUnindexed: Tests['selects'] | undefined;
+  /** By block. */
+  readonly #unindexed = new Map<number, number>();
   /** Every block with a lower id has been read, or ruled out by its descriptor. */
   #next = 0;
 
@@ -56,6 +59,8 @@ export class DeletionScan {
     this.#reader = reader;
     this.#isDryRun = isDryRun;
     this.#tests = testsOf(state, reader, selection);
+    const rest = unindexedFor(selection);
+    this.#isUnindexed = rest === null ? undefined : testsOf(state, reader, rest).selects;
   }
 
   /** Whether no block is left to read. */
@@ -109,6 +114,13 @@ export class DeletionScan {
     return counts;
   }
 
+  /** How many of the runs that it has read `where` cannot judge, and the rest of the filter matches. */
+  get unindexed(): number {
+    return this.#unindexed
+      .entries()
+      .reduce((sum, [id, count]) => (this.#state.blocks.has(id) ? sum + count : sum), 0);
+  }
+
   get #hasBatch(): boolean {
     return !this.#isDryRun && this.batch().length === BULK_STEP_MAX;
   }
@@ -123,6 +135,9 @@ export class DeletionScan {
   #note(id: number, live: readonly ArchivedRun[]): void {
     const block = this.#state.blocks.get(id);
     const runs = live.filter(({ row }) => this.#tests.selects(row));
+    const unindexed = live.filter(({ row }) => this.#isUnindexed?.(row) === true).length;
+    if (unindexed > 0) this.#unindexed.set(id, unindexed);
+    else this.#unindexed.delete(id);
     this.#found.delete(id);
     if (block === undefined || runs.length === 0) return;
     const numbers = new Set(runs.map(({ index }) => index));

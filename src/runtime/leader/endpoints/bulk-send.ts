@@ -1,5 +1,5 @@
 /** The leader's side of `sendMany`: counts the recipients, or sends the next batch. */
-import { accepted, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { ConclaveError, errorOf, invalidField, problemOf } from '../../../domain/base/errors.ts';
 import { picked } from '../../../domain/base/field-tables.ts';
 import { given } from '../../../domain/base/fields.ts';
@@ -31,6 +31,8 @@ import { bytesOfOutgoing, bytesOfProgress, checkSize, readOutgoing } from '../re
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 
 const BATCH_MAX = 500;
+/** How long after its submission a task is awaited to get its index. It is well below the timeout of a call. */
+const FIRST_RUN_MS = 5_000;
 const filterNames = Object.keys(recipientFilter) as (keyof typeof recipientFilter)[];
 
 interface Sending {
@@ -120,9 +122,14 @@ function decideBatch(
   const before = begun.value;
   if (isDone(before) && before.end > 0) return accepted(answerOf(before));
   const problem = body.skipUnindexed === true ? null : matches.openUnindexed(before);
-  if (problem !== null) return { kind: 'refused', problem };
+  if (problem !== null) {
+    if (!matches.areUnindexedNew(before, context.at - FIRST_RUN_MS)) return { kind: 'refused', problem };
+    // A new operation first stores its range, or a steady flow of new tasks would keep it waiting.
+    if (context.state.bulkSends.get(before.key)?.end === before.end)
+      return refused('LIMIT_REACHED', problem.message);
+  }
   const size = batchSizeOf(sending, before, body);
-  const next = matches.first(before, size);
+  const next = problem === null ? matches.first(before, size) : [];
   // The batch ends before a task that the gate has not recalled, so the cursor never passes one.
   const cut = next.findIndex(({ place }) => place === 'cold');
   const verdict = decideBulkSend(context, before, {
@@ -130,7 +137,7 @@ function decideBatch(
     from,
     isKeyed: body.idempotencyKey !== undefined,
     recipients: cut < 0 ? next : next.slice(0, cut),
-    isLast: cut < 0 && next.length < size,
+    isLast: problem === null && cut < 0 && next.length < size,
   });
   return verdict.kind === 'refused' ? verdict : accepted(answerOf(verdict.value));
 }

@@ -26,6 +26,7 @@ import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { requestedTask } from '../../../domain/tasks/requested-task.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { adminCommands, type AdminCommandName } from '../../../wire/admin-commands.ts';
+import { currentAnnouncement } from '../../../domain/types/known-types.ts';
 import type { Endpoint, Incoming } from '../../../ports.ts';
 import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
 import {
@@ -44,7 +45,8 @@ import {
   apiSubjects,
   operationOf,
   requestValidator,
-  submittingSubjects,
+  subjectOf,
+  submittingOperations,
   type ApiSubject,
   type OperationName,
   type RequestOf,
@@ -76,6 +78,7 @@ import { listArchive } from './archive-list.ts';
 import { decideRemoveType } from '../../../domain/types/decide-types.ts';
 import { resetSetting } from './setting-requests.ts';
 import { operationHeader } from '../../../wire/subjects.ts';
+import { migrate } from './migration.ts';
 import { sendMany } from './bulk-send.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
@@ -116,6 +119,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   cancelMany: (leader, body, message) => changeMany(leader, body, message, 'cancel'),
   delete: deleteTask,
   sendMany,
+  migrate,
   deleteMany: (leader, { delete: _, ...body }, message) => changeMany(leader, body, message, 'delete'),
   retry,
   retryMany: (leader, body, message) => changeMany(leader, body, message, 'retry'),
@@ -201,6 +205,7 @@ const listings = new Set<OperationName>([
   'cancelMany',
   'deleteMany',
   'sendMany',
+  'migrate',
   'retryMany',
 ]);
 const ballotValidator = validatorFor(BallotSchema);
@@ -251,7 +256,7 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
     },
   );
   const verified = new Map<string | undefined, Endpoint>(
-    submittingSubjects.map((name) => [name, ofSubject(name)]),
+    submittingOperations.map((name) => [name, ofSubject(subjectOf(name))]),
   );
   verified.set(
     'vote',
@@ -284,12 +289,14 @@ function serve(leader: Leader, operation: OperationName, body: unknown, message:
 }
 
 function whenIndexed(
-  { listIndex }: Leader,
+  { listIndex, state }: Leader,
   { operation, choice, message }: { operation: OperationName; choice: TaskChoice; message: Incoming },
   handle: () => void,
 ): void {
+  const goesByVersion =
+    operation === 'migrate' && currentAnnouncement(state, choice.type ?? '')?.definition.index === undefined;
   const next = (): void => {
-    if (operation === 'type' || operation === 'failures' || needsDetails(choice))
+    if (operation === 'type' || operation === 'failures' || goesByVersion || needsDetails(choice))
       listIndex.whenDetailed(message, handle);
     else listIndex.whenBuilt(message, handle);
   };

@@ -201,6 +201,7 @@ const wakeWords: Readonly<Record<WakeCause, string>> = {
   offer: 'an agent tries whether its code follows the task',
   cleanup: 'it must clean up',
   retry: 'a step gets an extra try',
+  migration: 'it is brought up to date',
   name: 'the previous task of its name has ended',
 };
 
