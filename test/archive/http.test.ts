@@ -5,7 +5,8 @@ import { problemLike, root, withSites } from '../http/site.ts';
 import { tally } from '../support/tally-machine.ts';
 import { until } from '../support/until.ts';
 import { eager } from './support/fleet.ts';
-import { handlers, tallied } from './support/records.ts';
+import { eagerlyCold } from './support/eager.ts';
+import { handlers, tallied, till } from './support/records.ts';
 
 const open = withSites();
 
@@ -65,4 +66,15 @@ test('without a leader, an archived run is unavailable and not missing', async (
   ];
   for (const path of paths) expect([503, 504], path).toContain((await call(`${root}/tasks${path}`)).status);
   expect((await call(`${root}/tasks/nothing`)).status).toBe(404);
+});
+
+test('lists cold tasks through the leader, and says how many a view of the past leaves out', async () => {
+  const { call, agents } = await open({ agents: [{ id: 'ada', tasks: handlers, settings: eagerlyCold }] });
+  await agents[0].fleet.actor(till, 'one').call('ring');
+  await until(async () => (await call(`${root}/storage`)).body.types?.[0]?.memory_bytes === 0);
+  expect((await call('/metrics')).text).toMatch(/^conclave_cold_tasks\S* 1$/m);
+  const { body } = await call(`${root}/tasks?type=till`);
+  expect(body).toMatchObject({ items: [{ name: 'one', status: 'suspended' }], total: 1 });
+  const past = await call(`${root}/tasks?type=till&at=${body.as_of.sequence}`);
+  expect(past.body).toMatchObject({ items: [], total: 0, unlisted: 1 });
 });

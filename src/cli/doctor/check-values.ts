@@ -2,7 +2,12 @@
 import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { damageRemedy } from '../../domain/values/damage-text.ts';
-import { lackOfCapacity, neededBytesOf } from '../../domain/values/stream-capacity.ts';
+import {
+  lackOfCapacity,
+  neededBytesOf,
+  streamShares,
+  type StreamFacts,
+} from '../../domain/values/stream-capacity.ts';
 import { isForbiddenIn } from '../../migrations/leader-texts.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
@@ -13,6 +18,7 @@ import type { Diagnostics } from './diagnostics.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import { ProbeReplySchema, VALUE_HEADER, type ProbeReply } from '../../wire/messages/values.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
+import { coldUseText, enlargingCommand } from '../../domain/values/cold-needs.ts';
 
 const check = 'value stream';
 const PROBE_MS = 4_000;
@@ -41,16 +47,7 @@ export async function checkValues(
     const { stream, problems } = await source.inspectValues(state, false, latestState);
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
-    const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(neededBytesOf(state))}`;
-    if (lackOfCapacity('payload', { ...stream, liveBytes: neededBytesOf(state), recordBytes: 0 }, 1) === null)
-      return [ok(check, found)];
-    return [
-      warning(
-        check,
-        `${found}; large payloads are refused`,
-        `enlarge it: \`nats stream edit ${name} --max-bytes\``,
-      ),
-    ];
+    return [spaceFinding(name, stream, state)];
   } catch (failure) {
     return [
       unknown(
@@ -60,6 +57,23 @@ export async function checkValues(
       ),
     ];
   }
+}
+
+export function spaceFinding(
+  name: string,
+  stream: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
+  state: FleetState,
+): Finding {
+  const [needed, { bytes, bytesMax }] = [neededBytesOf(state), stream];
+  const use = `holds ${mebibytes(bytes)} of ${mebibytes(bytesMax)}; tasks need ${mebibytes(needed)}`;
+  const found = state.coldTasks === 0 ? use : `${use}; ${coldUseText(state)}`;
+  const load = { bytes, bytesMax, liveBytes: needed, recordBytes: 0 };
+  const remedy = `enlarge it as a user with the role storage-admin: \`${enlargingCommand(name, needed, bytesMax)}\``;
+  if (lackOfCapacity('payload', load, 1) !== null)
+    return warning(check, `${found}; large payloads are refused`, remedy);
+  return needed > streamShares.notice * bytesMax
+    ? warning(check, `${found}; it is too small`, remedy)
+    : ok(check, found);
 }
 
 /** Nothing is wrong with a fleet that has no large values, so this is no warning. */

@@ -44,6 +44,8 @@ export interface IndexRecord {
   /** The number of its summaries, and of those whose block has been neither removed nor rewritten. */
   readonly summaries: number;
   readonly liveBlocks: number;
+  /** Its blocks have cold tasks, so it counts in `coldBytes`, and not against the archive's share. */
+  readonly isCold?: true;
 }
 
 /** A block or an index record was copied from the message `from` to the message `to`. */
@@ -101,7 +103,7 @@ export interface ArchiveState {
   /** By id, oldest first. */
   readonly blocks: Map<number, Block>;
   blocksCreated: number;
-  /** The live rows of each kind, and the length of their blocks and of all index records. */
+  /** The live rows of each kind, and the length of their blocks and index records. */
   archivedRuns: number;
   archivedKeys: number;
   archiveBytes: number;
@@ -136,6 +138,7 @@ const indexRow = rowOf<IndexRecord>('an index record', {
   record: column.row(referenceRow),
   summaries: column.count,
   liveBlocks: column.count,
+  isCold: column.added(),
 });
 
 export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({

@@ -19,8 +19,8 @@ export function checkArchive(state: FleetState, check: InvariantCheck): void {
     indexed.set(block.indexedIn, (indexed.get(block.indexedIn) ?? 0) + 1);
   }
   const { released = 0, last = 0 } = state.valueStream ?? {};
-  for (const { id, record, liveBlocks } of state.indexRecords.values()) {
-    counted.bytes += record.length;
+  for (const { id, record, liveBlocks, isCold } of state.indexRecords.values()) {
+    counted[isCold === true ? 'coldBytes' : 'bytes'] += record.length;
     check(
       record.sequence > released && record.sequence <= last,
       `index record ${id} has a dangling reference`,

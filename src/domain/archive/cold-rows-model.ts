@@ -20,7 +20,7 @@ export interface ColdRowsEvents {
 export interface ColdRowsState {
   /** By `index`. Read it with `isCold`. */
   readonly coldChains: Map<number, ChainChunk>;
-  /** The live rows, in all and by type, and the length of their blocks. `counts` includes these tasks, as suspended. */
+  /** The live rows, in all and by type, and the length of their blocks and index records. `counts` includes these tasks, as suspended. */
   coldTasks: number;
   readonly coldTypes: Map<string, ColdType>;
   coldBytes: number;

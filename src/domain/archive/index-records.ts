@@ -18,8 +18,9 @@ export function addIndexRecord(
   const id = state.indexRecordsCreated;
   refer(state, record.sequence);
   state.indexRecordsCreated += 1;
-  state.indexRecords.set(id, { id, record, summaries, liveBlocks: blocks.length });
-  state.archiveBytes += record.length;
+  const isCold = blocks.some((each) => state.blocks.get(each)?.kind === 'cold');
+  state.indexRecords.set(id, { id, record, summaries, liveBlocks: blocks.length, ...(isCold && { isCold }) });
+  state[isCold ? 'coldBytes' : 'archiveBytes'] += record.length;
   state.liveValueBytes += record.length;
   for (const each of blocks) {
     const block = present(state.blocks.get(each), 'an indexed block');
@@ -29,9 +30,9 @@ export function addIndexRecord(
 }
 
 export function removeIndexRecord(state: FleetState, id: number): void {
-  const { record } = present(state.indexRecords.get(id), 'an index record');
+  const { record, isCold } = present(state.indexRecords.get(id), 'an index record');
   state.indexRecords.delete(id);
-  state.archiveBytes -= record.length;
+  state[isCold === true ? 'coldBytes' : 'archiveBytes'] -= record.length;
   state.liveValueBytes -= record.length;
 }
 

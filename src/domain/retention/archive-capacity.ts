@@ -6,6 +6,7 @@ import { neededBytesOf, streamShares } from '../values/stream-capacity.ts';
 import { noteEviction } from './reach.ts';
 import { bytesOfBlocks } from '../capacity/key-archiving.ts';
 import { leavesToReduce } from './kept-names.ts';
+import { blocksOfKind } from '../archive/blocks-by-kind.ts';
 
 /** Blocks that one event evicts, and the size of each in an entry. */
 const BATCH_BLOCKS_MAX = 128;
@@ -37,8 +38,7 @@ export function decideEvictions(context: DecisionContext, streamBytes: number): 
   let excess = state.archivedRunBytes - Math.max(0, archiveCapacity(state, streamBytes, 'run'));
   if (excess <= 0) return;
   const [whole, reduced]: [Block[], Block[]] = [[], []];
-  for (const block of state.blocks.values())
-    if (block.kind === 'run') (block.isReduced === true ? reduced : whole).push(block);
+  for (const block of blocksOfKind(state, 'run')) (block.isReduced === true ? reduced : whole).push(block);
   const evicted = oldestRuns(whole, excess);
   excess = Math.min(
     excess - bytesOfBlocks(evicted),

@@ -12,6 +12,7 @@ import { noteEviction } from './reach.ts';
 import { keptIn, keptRunsMaxOf } from './task-retention.ts';
 import { leavesToReduce } from './kept-names.ts';
 import { taskWeightOf } from '../base/cold-tasks.ts';
+import { blocksOfKind } from '../archive/blocks-by-kind.ts';
 
 /** By how much memory exceeds a limit. A number is negative while there is space. */
 export interface Excess {
@@ -60,9 +61,9 @@ export function decideArchivedDrop(context: DecisionContext): void {
   const { state, settings } = context;
   let excess = wholeRunsOf(state, context.archive?.names) - keptRunsMaxOf(state, settings);
   const blocks: ArchiveEvents['archive.dropped']['blocks'][number][] = [];
-  for (const block of state.blocks.values()) {
+  for (const block of blocksOfKind(state, 'run')) {
     if (excess <= 0 || blocks.length === BLOCKS_MAX) break;
-    if (block.kind !== 'run' || block.isReduced === true) continue;
+    if (block.isReduced === true) continue;
     const { id, liveRows } = block;
     blocks.push(excess >= liveRows ? { id } : { id, rows: liveRowsOf(block).slice(0, Math.ceil(excess)) });
     excess -= liveRows;

@@ -72,7 +72,10 @@ export const metricList = {
     'fleet',
     'Size of the large values, without the garbage that the stream still holds',
   ),
-  conclave_cold_tasks: gauge('fleet', 'Suspended, completed and cancelled tasks that are held compressed'),
+  conclave_cold_tasks: gauge(
+    'fleet',
+    'Idle tasks that have left memory, and idle or ended ones that are held compressed',
+  ),
   conclave_segment_bytes: gauge(
     'fleet',
     'Size of what tasks have moved to the value stream, without garbage',

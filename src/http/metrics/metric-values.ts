@@ -167,7 +167,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   );
   fleet.setOne('conclave_segment_bytes', segmentBytes);
   fleet.setOne('conclave_archive_bytes', readReplica.state.archiveBytes);
-  fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize);
+  fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize + readReplica.state.coldTasks);
   fillSchedules(fleet, readReplica);
   fillSources(fleet, view);
   fillReady(fleet, readReplica);

@@ -207,13 +207,14 @@ function pageBody({
   archivedRuns,
   unindexed,
   groups,
+  unlisted,
 }: TasksPage): object {
   const items = tasks.map((task) => shapes.task.outward(task));
   return {
     items,
     total,
     next_cursor: next,
-    ...given({ unindexed, groups }),
+    ...given({ unindexed, groups, unlisted }),
     statistics: { by_status: byStatus, by_type: byType, ...given({ archived_runs: archivedRuns }) },
   };
 }

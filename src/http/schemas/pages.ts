@@ -152,7 +152,8 @@ export const queries = {
   }),
 };
 
-const { total, next, byStatus, byType, archivedRuns, unindexed, groups } = TasksPageSchema.properties;
+const { total, next, byStatus, byType, archivedRuns, unindexed, groups, unlisted } =
+  TasksPageSchema.properties;
 
 const tasksPage = pageOf(
   ref('Task'),
@@ -162,7 +163,7 @@ const tasksPage = pageOf(
 );
 
 export const pages = {
-  tasks: { ...tasksPage, properties: { ...tasksPage.properties, unindexed, groups } as never },
+  tasks: { ...tasksPage, properties: { ...tasksPage.properties, unindexed, groups, unlisted } as never },
   proposals: pageOf(
     ref('Proposal'),
     ProposalsPageSchema.properties,

@@ -15,6 +15,7 @@ import { isCold } from '../../domain/base/cold-tasks.ts';
 import { remindersKeyOf } from '../../domain/tasks/reminders.ts';
 import type { DelayedMessage } from '../../domain/messages/messages-model.ts';
 import { remindersOfRow } from '../../domain/fleet/cold-rows.ts';
+import { blocksOfKind } from '../../domain/archive/blocks-by-kind.ts';
 
 export type RunLookup = Extract<Lookup, { readonly id: string } | { readonly name: string }>;
 
@@ -176,7 +177,7 @@ function archivedTypesOf(state: FleetState): ReadonlySet<string> {
   const known = knownTypes.get(state);
   if (known?.revision === revision) return known.types;
   const types = new Set<string>();
-  for (const { kind, type } of state.blocks.values()) if (kind === 'run') types.add(type);
+  for (const { type } of blocksOfKind(state, 'run')) types.add(type);
   knownTypes.set(state, { revision, types });
   return types;
 }

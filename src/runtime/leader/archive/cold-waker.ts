@@ -53,7 +53,9 @@ export class ColdWaker {
     this.#parts = parts;
     this.#timer = new PassTimer(leader, {
       keeper: parts.keeper,
+      kind: 'cold',
       pauseMs: PAUSE_MS,
+      blocksMax: BLOCKS_MAX,
       dueAt: (block) => this.#dueAt(block),
       pass: (due) => this.#pass(due),
     });
@@ -81,8 +83,7 @@ export class ColdWaker {
   }
 
   *#pass(due: readonly Block[]): Coroutine<void> {
-    const first = due.toSorted((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0)).slice(0, BLOCKS_MAX);
-    yield* inLanes(first.values(), LANES, (block) => this.#wake(block));
+    yield* inLanes(due.values(), LANES, (block) => this.#wake(block));
   }
 
   *#wake({ id, type, dueAt = 0 }: Block): Coroutine<void> {

@@ -19,6 +19,7 @@ import type { Clock, Unavailable } from '../../../ports.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { mayHoldMatch } from '../../reads/archive/block-filter.ts';
 import type { Selection } from '../../reads/indexes/selection.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 /** One request reads at most this many blocks, and begins no read after this time. */
 export const STEP_BLOCKS_MAX = 64;
@@ -65,7 +66,7 @@ export class DeletionScan {
 
   /** Whether no block is left to read. */
   get isAtEnd(): boolean {
-    for (const block of this.#state.blocks.values()) if (this.#needsRead(block)) return false;
+    for (const block of blocksOfKind(this.#state, 'run')) if (this.#needsRead(block)) return false;
     return true;
   }
 

@@ -14,6 +14,7 @@ import {
 } from '../../../domain/retention/archived-key-drops.ts';
 import type { ArchivingLeader } from './run-source.ts';
 import { PassTimer } from '../values/pass-timer.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 const PAUSE_MS = 1_000;
 /** Blocks that one pass drops unread, and that it reads for each of its two purposes. */
@@ -39,6 +40,7 @@ export class KeyAgeing {
     this.#leader = leader;
     this.#timer = new PassTimer(leader, {
       keeper: leader.values.keeper,
+      kind: 'key',
       pauseMs: PAUSE_MS,
       dueAt: (block) => this.#dueAt(block),
       pass: (due) => this.#pass(due),
@@ -88,7 +90,7 @@ export class KeyAgeing {
 
   #evictions(at: number, streamBytes: number): Block[] {
     const { state, options } = this.#leader;
-    const lasting = [...state.blocks.values()].filter(
+    const lasting = [...blocksOfKind(state, 'key')].filter(
       (block) => this.#mayDrop(block) && hasLastingKeys(block),
     );
     const bytes = Math.max(

@@ -25,6 +25,7 @@ import { ColdReader, type ColdOutcome } from '../../values/cold-reader.ts';
 import { bytesOfWriting, type WrittenBlock } from '../values/archive-store.ts';
 import type { BackgroundLoop } from '../values/background-loop.ts';
 import type { ArchivingLeader } from './run-source.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 /** Live rows of a block that leave it. */
 interface Leaving {
@@ -240,7 +241,7 @@ export class NameKeeper implements KeptNames {
   }
 
   #reducedBlocks(): Block[] {
-    return [...this.#leader.state.blocks.values()].filter(({ isReduced }) => isReduced === true);
+    return [...blocksOfKind(this.#leader.state, 'run')].filter(({ isReduced }) => isReduced === true);
   }
 
   #smallBlocks(): Block[] | undefined {

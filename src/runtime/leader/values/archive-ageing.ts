@@ -36,9 +36,11 @@ export class Ageing {
     this.#reader = reader;
     this.#timer = new PassTimer(leader, {
       keeper,
+      kind: 'run',
       pauseMs: PAUSE_MS,
+      blocksMax: BLOCKS_MAX,
       dueAt: (block) => this.#dueAt(block),
-      pass: (due) => this.#pass(due.slice(0, BLOCKS_MAX)),
+      pass: (due) => this.#pass(due),
     });
     this.#retry = new Timeout(clock);
     this.#wasHeld = leader.state.hold !== null;

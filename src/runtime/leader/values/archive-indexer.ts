@@ -92,11 +92,10 @@ export class ArchiveIndexer {
   *#write(items: readonly IndexItem[]): Coroutine<void> {
     const [keeper, { state }] = [this.#keeper, this.#leader];
     const [{ load }, data] = [keeper, encodeMsgpack(items)];
-    if (
-      load === null ||
-      data.length >
-        Math.min(archiveCapacity(state, load.bytesMax, 'run'), capacityForUse('segments', load).fill)
-    )
+    // Without the index of cold tasks, a process that starts would have to read every block of them.
+    const isCold = items.some(([id]) => state.blocks.get(id)?.kind === 'cold');
+    const share = load === null || isCold ? Infinity : archiveCapacity(state, load.bytesMax, 'run');
+    if (load === null || data.length > Math.min(share, capacityForUse('segments', load).fill))
       throw new Abandoned('the value stream has no space for an index record');
     yield* keeper.writes.store({
       write: (writer) => writer.writeRecord(data),

@@ -99,12 +99,12 @@ export class ArchiveStore {
    * those that it still wants. Returns after that commit. Throws `Abandoned` if the stream cannot be used, or has space for none.
    *
    * All rows have one kind. With `isRewrite`, each group is what remains of one block, and becomes one block. Such rows, and
-   * those with `isReduced`, free more than they take, so they may use the space of compaction.
+   * those with `isReduced` or `isMerge`, free more than they take, so they may use the space of compaction.
    */
   *write<T extends Item>(
     groups: readonly (readonly T[])[],
     decide: (context: DecisionContext, blocks: WrittenBlock<T>[]) => void,
-    { isRewrite = false, isReduced = false } = {},
+    { isRewrite = false, isReduced = false, isMerge = false } = {},
   ): Coroutine<void> {
     const [keeper, { state }] = [this.#keeper, this.#leader];
     const kind = groups[0]?.[0]?.row.kind ?? 'run';
@@ -112,7 +112,7 @@ export class ArchiveStore {
       write: (writer, stream) => {
         // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
         const capacity =
-          isRewrite || isReduced
+          isRewrite || isReduced || isMerge
             ? { share: Infinity, fill: roundBytesOf(stream, keeper.recordBytes) }
             : capacityOfNew(state, stream, kind);
         return this.#writeBlocks(writer, this.#within(kind, capacity, this.#encode(groups, isRewrite)));

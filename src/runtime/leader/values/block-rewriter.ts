@@ -14,6 +14,7 @@ import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import type { LiveRow } from '../../archive/reader.ts';
 import type { ArchiveStore, WrittenBlock } from './archive-store.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 /** Half-dead blocks that one pass rewrites. */
 const BLOCKS_MAX = 128;
@@ -29,11 +30,11 @@ export class BlockRewriter {
     this.#store = store;
   }
 
-  /** Rewrites the blocks of which half is dead. That can wait, so it leaves the last free space to compaction. Throws `Abandoned`. */
+  /** Rewrites the blocks of runs and keys of which half is dead. That can wait, so it leaves the last free space to compaction. Throws `Abandoned`. */
   *pass(): Coroutine<void> {
-    const keeper = this.#keeper;
-    const due = [...this.#leader.state.blocks.values()].filter(
-      ({ rows, liveRows, record }) => 2 * liveRows <= rows && !keeper.damage.has(record),
+    const [keeper, { state }] = [this.#keeper, this.#leader];
+    const due = [...blocksOfKind(state, 'run'), ...blocksOfKind(state, 'key')].filter(
+      (block) => isHalfDead(block) && !keeper.damage.has(block.record),
     );
     for (const { id, record } of due.slice(0, BLOCKS_MAX)) {
       if (keeper.load === null || capacityForUse('segments', keeper.load).fill < record.length) return;
@@ -62,6 +63,10 @@ export class BlockRewriter {
       );
     return true;
   }
+}
+
+export function isHalfDead({ rows, liveRows }: Block): boolean {
+  return 2 * liveRows <= rows;
 }
 
 export function hasDeadRows({ rows, liveRows }: Block): boolean {

@@ -31,6 +31,7 @@ import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { ArchiveIndexer } from './archive-indexer.ts';
 import { hasDeadRows, type BlockRewriter } from './block-rewriter.ts';
+import type { BlockMerger } from './block-merger.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
 import type { DropNotice } from './drop-notice.ts';
@@ -56,6 +57,7 @@ export interface CollectorParts {
   readonly trimmer: LogTrimmer;
   readonly indexer: ArchiveIndexer;
   readonly rewriter: BlockRewriter;
+  readonly merger: BlockMerger;
 }
 
 export class Collector {
@@ -96,6 +98,7 @@ export class Collector {
     yield* this.#purge();
     // A block or an index record that has no space must not keep compaction from making some.
     yield* attempt(this.#parts.rewriter.pass());
+    yield* this.#parts.merger.pass();
     yield* attempt(this.#parts.indexer.pass());
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }

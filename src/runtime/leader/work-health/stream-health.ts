@@ -10,6 +10,7 @@ import type { DropNotice } from '../values/drop-notice.ts';
 import type { StreamKeeper } from '../values/stream-keeper.ts';
 import { StreamHolders, StreamWriters } from './stream-users.ts';
 import { withStreamWaits } from './stream-waits.ts';
+import { coldUseText } from '../../../domain/values/cold-needs.ts';
 
 export interface StreamLeader {
   readonly options: LeaderOptions;
@@ -56,7 +57,10 @@ export class StreamHealth {
     });
     if (values.notice.update() && load !== null) {
       const keepLess = 'keep less in it: delete tasks, or set `keepMs`, `keepHistory` or `keepOutput`';
-      const text = shortageText(load) + (state.archivedRuns > 0 ? archiveText() : '');
+      const text =
+        shortageText(load) +
+        (state.coldTasks > 0 ? coldText(state) : '') +
+        (state.archivedRuns > 0 ? archiveText() : '');
       return { blocked, tooSmall: this.#withUsers(this.#finding(text, keepLess)) };
     }
     if (full !== null && blocked !== null) return { blocked: this.#withUsers(blocked), tooSmall: null };
@@ -87,6 +91,10 @@ export class StreamHealth {
 
 function percent(share: number): string {
   return `${Math.round(100 * share)} %`;
+}
+
+function coldText(state: FleetState): string {
+  return `. Of that, ${coldUseText(state)}. Above ${percent(streamShares.segments)}, idle tasks stay in memory until the fleet is full`;
 }
 
 function archiveText(): string {

@@ -16,6 +16,7 @@ import { follows, type Found, type Slice } from '../paging/page.ts';
 import { mayHoldMatch } from './block-filter.ts';
 import { indexOf, isIndexed } from '../../../domain/base/task-index.ts';
 import { checkCount } from '../indexes/task-counts.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 /** What one page may do: test descriptors against the filter, read blocks, and decode their rows. */
 const WORK_MAX = { descriptors: 10_000, blocks: 32, rows: 2_000 };
@@ -91,11 +92,11 @@ export function* searchArchive(
 }
 
 /** The ids of the blocks of runs that the cursor has not passed. */
-function blocksAhead({ blocks }: FleetState, { order, after }: ArchiveSearch): number[] {
+function blocksAhead(state: FleetState, { order, after }: ArchiveSearch): number[] {
   const ids: number[] = [];
-  for (const { id, kind } of blocks.values()) {
+  for (const { id } of blocksOfKind(state, 'run')) {
     const isAhead = id === after?.block ? after.id !== undefined : follows(id, after?.block, order);
-    if (kind === 'run' && isAhead) ids.push(id);
+    if (isAhead) ids.push(id);
   }
   return order === 'oldest' ? ids : ids.reverse();
 }

@@ -15,6 +15,7 @@ import { LARGEST_TASKS, STORAGE_TYPES_MAX, type StorageView } from '../../../wir
 import { EXAMINED_AT_ONCE } from '../indexes/run-details.ts';
 import type { QueriesSource } from '../queries-source.ts';
 import { noBytes, totalOf, usageOf, type BytesByKind, type TaskUsage } from './task-usage.ts';
+import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 type Sizes = StorageView['other'];
 type Source = Pick<QueriesSource, 'state' | 'capacity' | 'streamCapacity'>;
@@ -80,6 +81,7 @@ export class StorageSurvey {
     const capacity = capacityIn(this.#source);
     const pass = new Pass(state, this.#measured, this.#ranking);
     while (!pass.visitSome()) yield;
+    pass.addColdRows();
     this.#measured = pass.measured;
     return { ...capacity, ...breakdownOf(pass.types, capacity, this.#ranking), largest: pass.largest.rows() };
   }
@@ -121,6 +123,17 @@ class Pass {
         .getOrInsertComputed(usage.type, () => new Sum())
         .add(usage.memory, withLargeValues(usage, this.#state), count);
     return this.#next === this.#tasks.length;
+  }
+
+  /** A row is deflated with its neighbours, so its parts have no sizes of their own. Each block also stands for its share of the index. */
+  addColdRows(): void {
+    const blocks = blocksOfKind(this.#state, 'cold').toArray();
+    const scale = this.#state.coldBytes / sumOf(blocks, ({ record }) => record.length);
+    for (const { type, liveRows, record } of blocks) {
+      const sum = this.types.getOrInsertComputed(type, () => new Sum());
+      sum.count += liveRows;
+      sum.stream.record += scale * record.length;
+    }
   }
 
   #measure(stored: StoredTask): TaskUsage {

@@ -1,0 +1,111 @@
+/** The blocks of cold rows: their merging, their index, their share of the stream, and the scan of many. */
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { spaceFinding } from '../../src/cli/doctor/check-values.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
+import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
+import { times } from '../simulation/support/request-fleet.ts';
+import { SECOND } from '../simulation/support/value-fleet.ts';
+import { account, coldFleet, inbox } from './support/cold-fleet.ts';
+
+const GIB = 2 ** 30;
+const often = { snapshotLookMs: SECOND };
+const REMINDER_MS = 50 * SECOND;
+const coldBlocks = ({ blocks }) => [...blocks.values()].filter(({ kind }) => kind === 'cold');
+
+/** Each is in a block of its own, and every other has a reminder. */
+async function accounts({ fleet, state, pass }, count) {
+  const actors = times(count).map((number) => fleet.actor(account, `a${number}`));
+  for (const [number, actor] of actors.entries()) {
+    await actor.call('deposit', number);
+    if (number % 2 === 1) await actor.call('remind', { delayMs: REMINDER_MS });
+    while (state.coldTasks <= number) await pass(250);
+  }
+  return actors;
+}
+
+test('small and half-dead blocks are merged, and their tasks keep their states and reminders', async () => {
+  const stage = await coldFleet({ settings: often });
+  const { fleet, state, pass, events } = stage;
+  const actors = await accounts(stage, 8);
+  await pass(3 * SECOND);
+  expect(coldBlocks(state)).toMatchObject([{ rows: 8, liveRows: 8 }]);
+  expect((await fleet.tasks({ type: 'account' })).total).toBe(8);
+  await Promise.all(actors.slice(0, 5).map((actor) => actor.call('deposit', 10)));
+  await pass(5 * SECOND);
+  expect(coldBlocks(state).filter(({ rows, liveRows }) => liveRows < rows)).toEqual([]);
+  expect((await fleet.tasks({ type: 'account' })).tasks.map(({ name }) => name)).toEqual(
+    times(8).map((number) => `a${number}`),
+  );
+  const merges = events('archive.written').length;
+  await pass(5 * SECOND);
+  expect(events('archive.written')).toHaveLength(merges);
+  await pass(REMINDER_MS);
+  expect(await Promise.all(actors.map(async (actor) => (await actor.state()).balance))).toEqual(
+    times(8).map((number) => number + (number < 5 ? 10 : 0) + (number % 2)),
+  );
+});
+
+test('a task that is recalled while its block is merged is live only once', async () => {
+  const { write } = ArchiveStore.prototype;
+  const spy = vi.spyOn(ArchiveStore.prototype, 'write').mockImplementation(function (groups, decide, how) {
+    const recallFirst = (context, blocks) => {
+      if (how?.isMerge === true) context.emit({ type: 'archive.recalled', ...blocks[0].items[0] });
+      decide(context, blocks);
+    };
+    return write.call(this, groups, recallFirst, how);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const stage = await coldFleet({ settings: often });
+  const { fleet, state, pass, events } = stage;
+  await accounts(stage, 8);
+  await pass(5 * SECOND);
+  expect(events('archive.written').find(({ moved }) => moved > 0)).toMatchObject({
+    block: { rows: 8, liveRows: 7 },
+  });
+  expect(state.coldTasks).toBe(8);
+  expect((await fleet.tasks({ type: 'account' })).total).toBe(8);
+});
+
+test('the storage, the status and a check include the cold tasks', async () => {
+  const { fleet, state, coldAccount, cooled, recalls } = await coldFleet();
+  await coldAccount('one');
+  await cooled((await fleet.submit({ type: 'inbox', payload: 0 })).id);
+  const { types, other } = await fleet.storage();
+  expect(types.map(({ type, tasks }) => `${tasks} ${type}`).sort()).toEqual(['1 account', '1 inbox']);
+  expect(types[0].streamBytes + types[1].streamBytes).toBe(state.coldBytes);
+  expect(other.streamBytes).toBe(0);
+  expect((await fleet.status()).tasks.total).toBe(2);
+  expect(await fleet.check([account.handle(), inbox])).toMatchObject({
+    counts: { follows: 1 },
+    instances: { checked: 1 },
+  });
+  expect(recalls()).toEqual([]);
+});
+
+test('a list is refused while the directory lacks a block, and never leaves its tasks out', async () => {
+  const stage = await coldFleet({ settings: { snapshotEntries: 2, snapshotLookMs: 500 } });
+  const { fleet, ledger, ask } = stage;
+  await stage.coldAccount('one');
+  await stage.restartUnread();
+  expect(JSON.stringify(await ask('api.tasks', { type: 'account' }))).toContain('LIMIT_REACHED');
+  expect((await fleet.tasks({ status: 'failed' })).total).toBe(0);
+  ledger.recoverReads();
+  expect((await fleet.tasks({ type: 'account' })).total).toBe(1);
+});
+
+test('doctor warns from half of the stream on, with the command and the memory of the broker', () => {
+  const findingAt = (coldBytes) =>
+    spaceFinding(
+      'VALUES',
+      { bytes: coldBytes, bytesMax: 4 * GIB },
+      { ...emptyState(), coldTasks: 1e7, coldBytes, liveValueBytes: coldBytes },
+    );
+  expect(findingAt(2 * GIB)).toMatchObject({
+    verdict: 'ok',
+    found: expect.stringContaining('2.6 GiB of memory'),
+  });
+  expect(findingAt(2.1 * GIB)).toMatchObject({
+    verdict: 'warning',
+    advice: expect.stringContaining(`nats stream edit VALUES --max-bytes=${8 * GIB}`),
+  });
+});
