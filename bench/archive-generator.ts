@@ -12,8 +12,8 @@ import { rowOfRun, taskOfRow } from '../src/domain/fleet/archived-runs.ts';
 import { createTask } from '../src/domain/tasks/create-task.ts';
 import { joinFleet, type JoinOptions } from '../src/index.ts';
 import { present } from '../src/lib/assert.ts';
-import { Leader } from '../src/runtime/leader/leader.ts';
 import { internalTaskDefaults } from '../src/domain/tasks/task-spec.ts';
+import { nextLeader } from './own-leader.ts';
 
 /** It stops at this many kept runs, or once the archive evicts. The reply is the number that follows the last generated order. */
 export interface RunsToGenerate {
@@ -26,17 +26,6 @@ const TEMPLATE_BLOCKS = 64;
 const EVENT_BYTES = 300;
 const PAUSE_MS = 250;
 const FAILURES_MAX = 400;
-
-/** No public interface reaches the leader, so this takes it from the start of its term. */
-function nextLeader(): Promise<Leader> {
-  const begin = Reflect.get(Leader.prototype, 'begin');
-  return new Promise((resolve) => {
-    Leader.prototype.begin = function (this: Leader, ...given) {
-      begin.apply(this, given);
-      resolve(this);
-    };
-  });
-}
 
 const options = JSON.parse(process.argv[2] ?? '') as JoinOptions;
 const [leader] = await Promise.all([nextLeader(), joinFleet(options)]);

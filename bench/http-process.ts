@@ -22,6 +22,8 @@ export interface HttpUsage {
 export interface WatchedHttp {
   readonly url: string;
   usage(): Promise<HttpUsage>;
+  /** Heap and buffers, after a collection. */
+  heldBytes(): Promise<number>;
   end(): Promise<void>;
 }
 
@@ -35,13 +37,16 @@ const RESOLUTION_MS = 5;
 
 /** Resolves when it has read the ledger. It exits with this process. */
 export async function startWatchedHttp({ servers, fleet }: Address): Promise<WatchedHttp> {
-  const child = fork(fileURLToPath(import.meta.url), [ROLE, servers, fleet]);
+  const child = fork(fileURLToPath(import.meta.url), [ROLE, servers, fleet], {
+    execArgv: [...process.execArgv, '--expose-gc'],
+  });
   child.once('exit', failIfCrashed);
   const [url] = (await once(child, 'message')) as [string];
   while ((await fetch(`${url}/coordination/status`)).status === 503) await delay(20);
   return {
     url,
     usage: () => ask(child, 'usage'),
+    heldBytes: () => ask(child, 'heldBytes'),
     end: () => endProcess(child),
   };
 }
@@ -51,7 +56,14 @@ async function serve(address: Address): Promise<void> {
   const stalls = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
   stalls.enable();
   let before = process.cpuUsage();
-  process.on('message', () => {
+  process.on('message', (question) => {
+    if (question === 'heldBytes') {
+      // Buffers are freed after the collection that finds them unused.
+      for (let round = 0; round < 2; round += 1) globalThis.gc?.();
+      const { heapUsed, arrayBuffers } = process.memoryUsage();
+      process.send?.(heapUsed + arrayBuffers);
+      return;
+    }
     const { user, system } = process.cpuUsage(before);
     before = process.cpuUsage();
     const usage: HttpUsage = {

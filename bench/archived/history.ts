@@ -90,7 +90,7 @@ class Shop {
       leaderSilenceMs: 60_000,
       deadAfterIntervals: 60,
     };
-    const generator = await site.startProgram('generator', patient);
+    const generator = await site.startProgram('archive-generator', patient);
     this.next = await ask<number>(generator, { firstNumber: this.next, keptRuns } satisfies RunsToGenerate);
     const { archivedRuns = 0, byType } = await site.fleet.tasks({ limit: 1 });
     await site.stop();
@@ -231,7 +231,7 @@ async function measureStart(shop: Shop): Promise<void> {
     text: 'at most 20',
     isMet: cpuMs <= 20_000,
   });
-  await site.startProgram('worker');
+  await site.startProgram('archive-worker');
   await shop.order(ROUNDS * ROUND_RUNS);
   const { peakBytes, heapBytes, bufferBytes } = await ask<Usage>(leader, 'heap');
   report(

@@ -33,8 +33,11 @@ export class Site {
     return child;
   }
 
-  async startProgram(name: 'worker' | 'generator', settings: AgentSettings = {}): Promise<ChildProcess> {
-    const program = fileURLToPath(new URL(`../archive-${name}.js`, import.meta.url));
+  async startProgram(
+    name: `${'archive' | 'idle'}-${'worker' | 'generator'}`,
+    settings: AgentSettings = {},
+  ): Promise<ChildProcess> {
+    const program = fileURLToPath(new URL(`../${name}.js`, import.meta.url));
     const child = await startProcess(program, [JSON.stringify(this.#optionsOf(settings))]);
     this.#children.push(child);
     return child;
@@ -43,7 +46,7 @@ export class Site {
   /** Starts a leader and a worker, and returns the leader. */
   async start(settings: AgentSettings): Promise<ChildProcess> {
     const leader = await this.startElectable(settings);
-    await this.startProgram('worker');
+    await this.startProgram('archive-worker');
     return leader;
   }
 
