@@ -118,10 +118,9 @@ async function measureGenerated(site: Site): Promise<void> {
 
 async function measurePage({ fleet }: Site, leader: ChildProcess): Promise<void> {
   await ask(leader, 'usage');
-  let total: number | null = null;
-  const seconds = await secondsOf(
-    async () => ({ total } = await fleet.tasks({ type: 'device', where: { model: 'X' } })),
-  );
+  const began = performance.now();
+  const { total } = await fleet.tasks({ type: 'device', where: { model: 'X' } });
+  const seconds = (performance.now() - began) / 1_000;
   const { stallMsMax } = await ask<Usage>(leader, 'usage');
   report(
     `a page by \`where\`, with its total of ${figure(total ?? NaN)}`,

@@ -46,7 +46,7 @@ test('small and half-dead blocks are merged, and their tasks keep their states a
 });
 
 test('a task that is recalled while its block is merged is live only once', async () => {
-  const { write } = ArchiveStore.prototype;
+  const write = Reflect.get(ArchiveStore.prototype, 'write');
   const spy = vi.spyOn(ArchiveStore.prototype, 'write').mockImplementation(function (groups, decide, how) {
     const recallFirst = (context, blocks) => {
       if (how?.isMerge === true) context.emit({ type: 'archive.recalled', ...blocks[0].items[0] });
