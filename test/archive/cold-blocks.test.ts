@@ -66,6 +66,24 @@ test('a task that is recalled while its block is merged is live only once', asyn
   expect((await fleet.tasks({ type: 'account' })).total).toBe(8);
 });
 
+test('a count is exact while its tasks are recalled, go cold and are merged', async () => {
+  const stage = await coldFleet({ settings: often });
+  const { fleet, pass, events } = stage;
+  const actors = await accounts(stage, 7);
+  const totals = new Set();
+  // Each count has a filter of its own, and so a new scan, which takes a slice for each block.
+  for (const round of times(120)) {
+    const call = round % 3 === 0 ? actors[round % 7].call('deposit') : null;
+    totals.add((await fleet.countTasks({ type: 'account', since: round })).total);
+    totals.add((await fleet.countTasks({ type: 'account' })).total);
+    await call;
+    await pass(150);
+  }
+  expect([...totals]).toEqual([7]);
+  expect(stage.recalls().length).toBeGreaterThan(20);
+  expect(events('archive.written').length).toBeGreaterThan(20);
+});
+
 test('the storage, the status and a check include the cold tasks', async () => {
   const { fleet, state, coldAccount, cooled, recalls } = await coldFleet();
   await coldAccount('one');

@@ -5,6 +5,33 @@ const cold = (name: string): Mutant['tests'] => of('archive/cold-rows', name);
 
 export const coldRows: readonly Mutant[] = [
   {
+    breaks: 'a scan still counts a task that was recalled',
+    file: 'src/runtime/reads/cold/cold-scans.ts',
+    find: 'else scan.matches.remove(task);',
+    replace: '',
+    tests: of(
+      'archive/cold-lists',
+      'a kept scan follows the tasks that are recalled, change and go cold again',
+    ),
+  },
+  {
+    breaks: 'a list leaves out the tasks of a block that the directory lacks',
+    file: 'src/runtime/reads/cold/cold-scans.ts',
+    find: 'return columns === undefined ? loading : tooVaried;',
+    replace: "return columns === undefined ? 'done' : tooVaried;",
+    tests: of(
+      'archive/cold-blocks',
+      'a list is refused while the directory lacks a block, and never leaves its tasks out',
+    ),
+  },
+  {
+    breaks: 'a merge revives a row that was recalled during its write',
+    file: 'src/runtime/leader/values/block-merger.ts',
+    find: '(isLive(each) ? each.row : null)',
+    replace: 'each.row',
+    tests: of('archive/cold-blocks', 'a task that is recalled while its block is merged is live only once'),
+  },
+  {
     breaks: 'a row replaces a task that has changed since it was written',
     file: 'src/runtime/leader/archive/cold-row-writer.ts',
     find: ' && areAlike(rowOfColdTask(state, task), before)',

@@ -11,6 +11,7 @@ import type { SegmentReader } from '../values/segment-reader.ts';
 import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
 import type { ArchiveReader } from '../archive/reader.ts';
 import { ownArchive } from '../reads/archive/own-archive.ts';
+import { coolsEagerly } from '../../domain/archive/mode.ts';
 
 interface QueriedLeader {
   readonly options: LeaderOptions;
@@ -36,7 +37,11 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     state: () => leader.state,
     segments: leader.values.keeper.segments,
     archive: ownArchive(() => leader.state, leader.values.archive.reader),
-    columns: { clock, directory: () => leader.options.directoryLoader.directory },
+    columns: {
+      clock,
+      isEager: coolsEagerly(leader.options.settings),
+      directory: () => leader.options.directoryLoader.directory,
+    },
     streamObstacleTo: (task) => leader.values.obstacleTo(task),
     isHeldBack: (task) => leader.capacityWatch.isHeldBack(task),
     memberState: (id) => leader.liveness.stateOf(id),

@@ -21,6 +21,8 @@ import { coldFilterNames } from './column-filter.ts';
 
 export interface ColumnSource {
   readonly clock: Clock;
+  /** For tests: a slice is one block, so that a small fleet changes during its scans. */
+  readonly isEager: boolean;
   readonly directory: () => Pick<Directory, 'columnsOf' | 'coldIdOf' | 'lookup' | 'covers'>;
 }
 
@@ -38,7 +40,7 @@ interface Scan {
 }
 
 /** The work of one slice, in rows. A block counts as `BLOCK_WORK` more, and a row whose texts are decoded as `TEXT_WORK`. */
-export const SLICE_WORK = 250_000;
+const SLICE_WORK = 250_000;
 const BLOCK_WORK = 32;
 const TEXT_WORK = 8;
 const SCANS_MAX = 16;
@@ -156,7 +158,7 @@ export class ColdScans {
 
   #schedule(): void {
     if (this.#timer.isSet || this.#queue.size === 0) return;
-    this.#timer.set(0, () => {
+    this.#timer.set(1, () => {
       const [key = ''] = this.#queue;
       const scan = this.#scans.get(key);
       this.#queue.delete(key);
@@ -173,7 +175,8 @@ export class ColdScans {
     const { filter, by, window } = scan.search;
     const decodes = (filter.search ?? filter.text ?? by ?? window) !== undefined;
     const directory = this.#source.directory();
-    for (let work = 0; work < SLICE_WORK; work += 1) {
+    const workMax = this.#source.isEager ? BLOCK_WORK : SLICE_WORK;
+    for (let work = 0; work < workMax; work += 1) {
       const block = this.#nextBlock(scan);
       if (block === 'none') return 'done';
       if (block?.kind !== 'cold' || (filter.type ?? block.type) !== block.type) continue;
