@@ -44,6 +44,7 @@ export function selectionOf(args: readonly string[]): Selection {
     rows: text,
     with: text,
     rounds: text,
+    sealed: { type: 'boolean', default: false },
     short: { type: 'boolean', default: false },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
@@ -51,7 +52,8 @@ export function selectionOf(args: readonly string[]): Selection {
     throw new Error(`ROUNDS must be a whole number from 1, not ${values.rounds}`);
   const named = chosen('ROWS', values.rows, [...rows, 'summary']);
   if (named.has('summary')) for (const { row } of summaryRows) named.add(row);
-  const isFullLength = !values.short && values.with === '' && values.rounds === '';
+  // The published figures are those without encryption keys.
+  const isFullLength = !values.short && !values.sealed && values.with === '' && values.rounds === '';
   return {
     rows: new Set(rows.filter((row) => named.has(row))),
     contestants: chosen('WITH', values.with, contestants),

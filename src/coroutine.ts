@@ -2,13 +2,21 @@
  * Sequential code over callbacks, written as generators. A step resumes synchronously when its callback fires. A promise would
  * resume later, by which time a settled state may have changed.
  */
-import type { Unavailable } from './ports.ts';
+import type { Clock, Unavailable } from './ports.ts';
 
 type Ask = (done: (answer: unknown) => void) => void;
 export type Coroutine<T> = Generator<Ask, T, unknown>;
 
 /** Aborts the steps that throw it. The message is the reason; an empty message means that nothing is wrong. */
-export class Abandoned extends Error {}
+export class Abandoned extends Error {
+  /** As in `Unavailable`. */
+  readonly missingKey: string | undefined;
+
+  constructor(reason?: string, missingKey?: string) {
+    super(reason);
+    this.missingKey = missingKey;
+  }
+}
 
 /** Calls `ask`, and resumes with the value passed to its callback. */
 export function* answerTo<T>(ask: (done: (answer: T) => void) => void): Coroutine<T> {
@@ -16,10 +24,10 @@ export function* answerTo<T>(ask: (done: (answer: T) => void) => void): Coroutin
 }
 
 /** Returns the outcome, or throws `Abandoned` if it is `unavailable`. */
-export function available<T extends { readonly kind: string; readonly reason?: string }>(
-  outcome: T,
-): Exclude<T, { readonly kind: 'unavailable' }> {
-  if (outcome.kind === 'unavailable') throw new Abandoned(outcome.reason);
+export function available<
+  T extends { readonly kind: string; readonly reason?: string; readonly missingKey?: string },
+>(outcome: T): Exclude<T, { readonly kind: 'unavailable' }> {
+  if (outcome.kind === 'unavailable') throw new Abandoned(outcome.reason, outcome.missingKey);
   return outcome as Exclude<T, { readonly kind: 'unavailable' }>;
 }
 
@@ -29,7 +37,8 @@ export function* attempt<T>(steps: Coroutine<T>): Coroutine<T | Unavailable> {
     return yield* steps;
   } catch (error) {
     if (!(error instanceof Abandoned)) throw error;
-    return { kind: 'unavailable', reason: error.message };
+    const { message: reason, missingKey } = error;
+    return { kind: 'unavailable', reason, ...(missingKey !== undefined && { missingKey }) };
   }
 }
 
@@ -69,4 +78,19 @@ export function run<T>(steps: Coroutine<T>, done: (result: T) => void): void {
     else step.value(goOn);
   };
   goOn(undefined);
+}
+
+/** Work that can pause at each `yield`. */
+export type Pausable<T> = Generator<undefined, T>;
+
+/** Lets the process do other work between two steps. */
+export function* paced<T>(steps: Pausable<T>, clock: Pick<Clock, 'setTimeout'>): Coroutine<T> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    yield (done) => clock.setTimeout(() => done(null), 0);
+  }
+}
+
+export function atOnce<T>(steps: Pausable<T>): T {
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
 }

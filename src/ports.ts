@@ -106,6 +106,16 @@ export interface Endpoint {
 
 export type BusStatus = 'online' | 'offline' | 'lameDuck' | 'closed';
 
+/** What a bus with encryption keys adds. */
+export interface BusSealing {
+  /** The ids in this process's list. The first seals. */
+  readonly keyIds: readonly string[];
+  /** By id: the monotonic time at which the latest message with that key was accepted. */
+  readonly acceptedAt: ReadonlyMap<string, number>;
+  /** The requests that were refused because they were not sealed, and the latest one's subject and monotonic time. */
+  readonly unsealed: { readonly count: number; readonly subject: string; readonly at: number } | null;
+}
+
 /** Publish, request and subscribe on NATS core. Reconnects by itself; buffers nothing while offline. */
 export interface Bus {
   readonly isOnline: boolean;
@@ -113,8 +123,10 @@ export interface Bus {
   readonly serverId: string | null;
   /** Names the connected server as `leadingServer` of the ledger's bounds would. Null while offline, and if it can hold no stream. */
   readonly serverName?: string | null;
-  /** Largest message the broker takes, bytes, headers included. */
+  /** Largest message the broker takes, bytes, headers included. With `sealing`, less the space for the frame. */
   readonly payloadBytesMax: number;
+  /** Absent without encryption keys. */
+  readonly sealing?: BusSealing | undefined;
   /** Messages are queueing on this process's connection, so silence is no evidence that a sender has failed. */
   readonly isCongested: boolean;
   /** At-most-once delivery. While offline, returns false and neither sends nor buffers the message. */
@@ -159,6 +171,14 @@ export type EntryOutcome =
 export interface Unavailable {
   readonly kind: 'unavailable';
   readonly reason: string;
+  /** The data is there, and this process lacks the encryption key with this id. Asking again does not help. */
+  readonly missingKey?: string;
+}
+
+/** Of a write to a stream. */
+export interface SealedWith {
+  /** The id of the encryption key. Default: the first in this process's list. The write fails if the list lacks it. */
+  readonly keyId?: string;
 }
 
 export type BoundsOutcome =
@@ -192,7 +212,7 @@ export interface StoredSnapshot {
   /** Sequence of the last entry that it covers. */
   readonly sequence: number;
   readonly bytes: number;
-  /** SHA-256 of the bytes, hexadecimal. */
+  /** SHA-256 of the bytes, hexadecimal. Like `bytes`, it describes them as they are stored, which may be sealed. */
   readonly hash: string;
 }
 
@@ -211,6 +231,8 @@ export type ListOutcome =
       readonly snapshots: readonly StoredSnapshot[];
       /** Those whose manifest the broker holds and cannot load. They may be complete. Absent if there are none. */
       readonly unreadable?: readonly Pick<StoredSnapshot, 'name' | 'sequence'>[];
+      /** Those that are being saved, or whose writer has failed. Absent if there are none. */
+      readonly incomplete?: readonly Pick<StoredSnapshot, 'name' | 'sequence'>[];
     }
   | Unavailable;
 
@@ -219,8 +241,8 @@ export type LoadOutcome =
   | { readonly kind: 'snapshot'; readonly data: Uint8Array }
   /** No complete snapshot has that name: it was never saved, was dropped, or is unknown to a stale stream leader. */
   | { readonly kind: 'missing' }
-  /** The broker holds a part and cannot load it. That may pass, and another replica may have it: keep it, and use another. */
-  | { readonly kind: 'unreadable' }
+  /** The broker holds a part and cannot load it, or this process lacks its key. Others may be able to read it: keep it, and use another. */
+  | { readonly kind: 'unreadable'; readonly missingKey?: string }
   /** Part of the snapshot is missing or altered. This is permanent: drop it and use another. */
   | { readonly kind: 'corrupt'; readonly reason: string }
   | Unavailable;
@@ -246,7 +268,7 @@ export interface Snapshots {
    * not modify `data` until `done` is called.
    */
   saveSnapshot(
-    snapshot: { readonly sequence: number; readonly data: Uint8Array },
+    snapshot: { readonly sequence: number; readonly data: Uint8Array } & SealedWith,
     done: (outcome: SaveOutcome) => void,
   ): void;
   /**
@@ -300,7 +322,7 @@ export interface ValueStream {
   ): void;
   /** A full stream refuses the message, and keeps the others. `data` has at most half of `Bus.payloadBytesMax`. */
   write(
-    message: { readonly id: string; readonly data: Uint8Array },
+    message: { readonly id: string; readonly data: Uint8Array } & SealedWith,
     done: (outcome: ValueWriteOutcome) => void,
   ): void;
   /** Reads from the stream's leader, so it finds every acknowledged message. */
@@ -335,7 +357,11 @@ export interface LedgerConnection {
   readonly isRemote?: boolean;
   /** Compare-and-set: stored at `expectedLast + 1` or not at all. */
   append(
-    entry: { readonly data: Uint8Array; readonly expectedLast: number; readonly timeoutMs: number },
+    entry: {
+      readonly data: Uint8Array;
+      readonly expectedLast: number;
+      readonly timeoutMs: number;
+    } & SealedWith,
     done: (outcome: AppendOutcome) => void,
   ): void;
   /**
@@ -382,6 +408,8 @@ export interface LedgerFollower {
    * that position: it is the stream's last sequence, or `missing` if the broker has no such stream.
    */
   readonly stopped: (reason: string, end?: StreamEnd) => void;
+  /** Following stopped before an entry whose encryption key this process lacks. Default: `stopped` is called. */
+  readonly locked?: (sequence: number, missingKey: string) => void;
   /** Following has started or restarted. The stream ends at `last`, which is not before the reader's position. */
   readonly begun?: (last: number) => void;
   /** Entries may arrive some tens of milliseconds late, in batches. Default false. */

@@ -43,6 +43,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/mcp.test.ts',
       'test/integration/signals.test.ts',
       'test/integration/try-agent.test.ts',
+      'test/sealing/command.test.ts',
       'test/sources/example.test.ts',
     ],
   },

@@ -56,6 +56,7 @@ import { addProgramOptions, addSharedOptions, configure, sharedOptionsOf } from 
 import { addStatecharts } from './commands/statecharts.ts';
 import { addRunSchedule, addSchedule, addSchedules, addUnschedule } from './commands/schedules.ts';
 import { addSource } from './commands/source.ts';
+import { addEncryption } from './commands/encryption.ts';
 import { addAcceptLoss } from './commands/accept-loss.ts';
 import { addCall, addRequest, addState } from './commands/call.ts';
 import { addSettings } from './commands/settings.ts';
@@ -118,6 +119,8 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   removeSource: { omitted: '`source remove` sends it' },
   settings: ['Fleet:', addSettings],
   resetSetting: { omitted: '`settings reset` sends it' },
+  encryption: ['Fleet:', addEncryption],
+  rewrite: { omitted: '`encryption rewrite` sends it' },
   acceptLoss: ['Fleet:', addAcceptLoss],
 };
 

@@ -88,6 +88,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "conclave source seek readings 1201 --reason 'skip a faulty batch'",
     'conclave source remove readings',
   ],
+  encryption: ['conclave encryption key', 'conclave encryption status', 'conclave encryption rewrite'],
   'accept-loss': ['conclave accept-loss --dry-run', 'conclave accept-loss'],
   elect: ['conclave elect'],
   backup: ['conclave backup backups/monday'],

@@ -45,6 +45,7 @@ export const exitCodeOf: Readonly<Record<ErrorCode, ExitCode>> = {
   LIMIT_REACHED: unavailable,
   NO_LEADER: unavailable,
   NOBODY_ELECTABLE: unavailable,
+  NO_KEY: unavailable,
   NO_NATS: unavailable,
   TIMEOUT: unavailable,
   NATS_TOO_OLD: unavailable,

@@ -79,6 +79,8 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   removeSource: forOperators,
   settings: forOperators,
   resetSetting: forOperators,
+  encryption: forOperators,
+  rewrite: forOperators,
   acceptLoss: forOperators,
 };
 

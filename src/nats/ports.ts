@@ -3,7 +3,7 @@ import type { Fsync } from '../domain/health/durability.ts';
 import type { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
 import type { AgentId } from '../domain/base/ids.ts';
-import type { OpenStream, Ports } from '../ports.ts';
+import type { Ledger, OpenStream, Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus/bus.ts';
 import type { ServerInfo } from './connection/client.ts';
@@ -27,6 +27,7 @@ import { LeaderContact } from './search/leader-contact.ts';
 import { ServerSearch } from './search/server-search.ts';
 import { snapshotSubjectsOf } from './ledger/snapshot-subjects.ts';
 import type { StreamPlacement } from './streams/stream-config.ts';
+import type { Keyring } from '../sealing/keys.ts';
 
 export interface NatsPortsOptions extends NatsAddress {
   /**
@@ -50,13 +51,18 @@ export interface NatsPortsOptions extends NatsAddress {
   readonly fsync?: Fsync;
   /** The process does not leave a server on which it reaches no leader. Default false. */
   readonly staysOnServer?: boolean;
+  /** Default: none, so nothing is sealed. */
+  readonly keys?: Keyring;
+  /** The process uses only the bus. Default false. */
+  readonly readsNoStream?: boolean;
   readonly log: NatsLog;
   /** Called for each permission violation on the bus connection. */
   readonly refused?: RefusalHandler;
 }
 
 export interface NatsPorts extends Ports {
-  readonly bus: NatsBus;
+  /** Beneath the sealing: for the APIs of NATS itself, and for what must work without keys. Never for users' data. */
+  readonly plain: { readonly bus: NatsBus; readonly ledger: Ledger };
   readonly openStream: OpenStream;
   /** The server that the bus connected to first. */
   readonly serverInfo: ServerInfo | undefined;
@@ -83,11 +89,15 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     isLocal = false,
     acceptsSuperseded,
     staysOnServer = false,
+    keys,
+    readsNoStream = false,
     ...where
   } = options;
   const { fleet } = where;
   const { stream, ledger: subject } = subjectsOf(fleet);
   const address = readyAddress(where);
+  // A client without keys has nothing to seal, and so starts without this code.
+  const sealing = keys === undefined && readsNoStream ? null : await import('../sealing/ports.ts');
   const { connection } = address;
   const redial = connection === undefined ? new Redial({ clock: realClock, random: realRandom }) : null;
   const nc = await inTurn(() =>
@@ -122,13 +132,18 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     createLedger,
     isLocal,
   });
+  const sealed = sealing?.sealPorts({ bus, ledger, clock: realClock }, subjectsOf(fleet), keys) ?? {
+    bus,
+    ledger,
+  };
   const search = pool && new ServerSearch({ ...parts, address, pool, ledger, contact });
-  if (search !== undefined && address.role === 'agent') contact.expectDirectives(bus, address.id as AgentId);
+  if (search !== undefined && address.role === 'agent')
+    contact.expectDirectives(sealed.bus, address.id as AgentId);
   return {
     clock: realClock,
     random: realRandom,
-    bus,
-    ledger,
+    ...sealed,
+    plain: { bus, ledger },
     openStream: async (wanted) => {
       const { openStreamReader } = await import('./sources/stream-reader.ts');
       return openStreamReader({ bus, log, inboxPrefix, jetstreamDomain: address.jetstreamDomain }, wanted);

@@ -26,6 +26,7 @@ import type { NodeOptions } from './node-options.ts';
 import { OwnTypes } from './agent/membership/own-types.ts';
 import { tokenOffsetOf } from '../domain/restores/tokens.ts';
 import { NodeSettings } from './messaging/node-settings.ts';
+import { brokerLimitOf } from './messaging/sealing.ts';
 
 export { defaultCharts, type NodeCharts, type NodeOptions };
 
@@ -97,7 +98,7 @@ export class FleetNode {
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);
         nodeSettings.follow(directives.settings);
-        this.#becomeUnelectable(whyCannotFollow(directives, ports.bus.payloadBytesMax));
+        this.#becomeUnelectable(whyCannotFollow(directives, brokerLimitOf(ports.bus)));
         this.elector?.ledgerTime.confirm(directives.ledgerAt);
         this.elector?.obey(directives, from);
       },
@@ -338,6 +339,7 @@ export class FleetNode {
       onNobody: () => {
         this.elector?.nobodyLeads();
       },
+      onKeyRefused: () => this.elector?.keyRefused(),
       onJoined: () => {
         if (this.#brokenBy !== null) return;
         this.#hasJoined = true;

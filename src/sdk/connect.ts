@@ -16,6 +16,7 @@ import {
 import { LazyBus } from './requests/lazy-bus.ts';
 import { untraced } from './tasks/tracing.ts';
 import { given } from '../domain/base/fields.ts';
+import { keyringOf } from './options/encryption-keys.ts';
 
 /**
  * Connects to a fleet without joining it. Throws `INVALID` or `NO_NATS`. It does not check that the fleet has a leader:
@@ -28,7 +29,7 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
   return new Fleet({ bus, clock: realClock, random: realRandom }, options.fleet ?? DEFAULT_FLEET, {
     ...fleetOptionsOf(options),
     log,
-    fault: () => faultOf(bus, options),
+    fault: () => faultOf(ports, options),
     onClose: () => ports.close(),
   });
 }
@@ -46,7 +47,7 @@ export function lazyFleet(options: ConnectOptions = {}): Fleet {
     ...fleetOptionsOf(options),
     log,
     untilOpen: (timeoutMs) => bus.untilOpen(timeoutMs),
-    fault: () => bus.opened && faultOf(bus.opened, options),
+    fault: () => bus.ports && faultOf(bus.ports, options),
     onClose: () => bus.close(),
   });
   bus.beginUse();
@@ -59,10 +60,13 @@ function clientOf(options: ConnectOptions): { readonly log: Log; readonly open: 
   settingsOf(options.settings);
   const log = options.log ?? defaultLog('client');
   const address = addressOf(options, { role: 'client', id: realRandom.id(), log });
-  return { log, open: () => untraced(options.openTelemetry, () => openNatsPorts(address)) };
+  return {
+    log,
+    open: () => untraced(options.openTelemetry, () => openNatsPorts({ ...address, readsNoStream: true })),
+  };
 }
 
-function faultOf(bus: NatsPorts['bus'], { jetstreamDomain }: ConnectOptions): string | null {
+function faultOf({ plain: { bus } }: NatsPorts, { jetstreamDomain }: ConnectOptions): string | null {
   return bus.lacksJetStream && jetstreamDomain === undefined
     ? 'the NATS server has JetStream off, and the ledger is a JetStream stream'
     : (bus.impairment?.message ?? null);
@@ -81,7 +85,14 @@ export function addressOf(
     fleet: options.fleet ?? DEFAULT_FLEET,
     ...who,
     ...given({ authenticator, token, user, pass, creds, nkey, jwt, tls }),
-    ...given({ onlyGivenServers, inboxPrefix, connection, connect, jetstreamDomain }),
+    ...given({
+      onlyGivenServers,
+      inboxPrefix,
+      connection,
+      connect,
+      jetstreamDomain,
+      keys: keyringOf(options),
+    }),
     ...(fsync === undefined ? {} : { fsync: { policy: fsync, source: fsyncSource } }),
   };
 }

@@ -52,7 +52,7 @@ export async function openInstanceClient(
 ): Promise<InstanceClient> {
   const { log, fleet = DEFAULT_FLEET } = options;
   const address = addressOf(options, { role: 'client', id: realRandom.id(), log });
-  const ports = await openNatsPorts({ ...address, mayCreate: false });
+  const ports = await openNatsPorts({ ...address, mayCreate: false, readsNoStream: true });
   const session = new FleetSession(ports, fleet, { ...fleetOptionsOf(options), log });
   const { caller, sends } = session;
   const store = <Sent>(

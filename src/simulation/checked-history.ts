@@ -9,13 +9,19 @@ import type { SimulatedLedger } from './broker/ledger.ts';
 export class CheckedHistory {
   readonly #ledger: SimulatedLedger;
   readonly #onEntry: (entry: Entry) => void;
+  readonly #open: (sequence: number, data: Uint8Array) => Uint8Array;
   #history = new HistoryChecker(charts);
   #lastHash = '';
   /** Those found before the latest restore. */
   #earlierProblems: readonly string[] = [];
 
   /** Reads from the first entry, so construct it before anything is purged. */
-  constructor(ledger: SimulatedLedger, onEntry: (entry: Entry) => void) {
+  constructor(
+    ledger: SimulatedLedger,
+    onEntry: (entry: Entry) => void,
+    open = (_sequence: number, data: Uint8Array) => data,
+  ) {
+    this.#open = open;
     this.#ledger = ledger;
     this.#onEntry = onEntry;
     ledger.onBackUp(() => this.#backUp());
@@ -31,7 +37,7 @@ export class CheckedHistory {
   #follow(): void {
     this.#ledger.stream.consume(this.#history.state.sequence + 1, {
       hear: ({ sequence, data }) => {
-        const record = recordOf(sequence, data);
+        const record = recordOf(sequence, this.#open(sequence, data));
         this.#history.add(record);
         this.#lastHash = record.hash;
         if (record.entry !== null) this.#onEntry(record.entry);

@@ -129,10 +129,14 @@ export class SnapshotProtocol implements Snapshots {
   }
 
   *#list(): Coroutine<ListOutcome> {
-    const { complete, unreadable } = yield* surveySnapshots(this.#store);
-    if (unreadable.length === 0) return { kind: 'snapshots', snapshots: complete };
-    const named = unreadable.map((name) => ({ name, sequence: sequenceOf(name) ?? 0 }));
-    return { kind: 'snapshots', snapshots: complete, unreadable: named };
+    const { complete, incomplete, unreadable } = yield* surveySnapshots(this.#store);
+    const named = (name: string) => ({ name, sequence: sequenceOf(name) ?? 0 });
+    return {
+      kind: 'snapshots',
+      snapshots: complete,
+      ...(unreadable.length > 0 && { unreadable: unreadable.map(named) }),
+      ...(incomplete.length > 0 && { incomplete: incomplete.map(({ name }) => named(name)) }),
+    };
   }
 
   *#load(name: string): Coroutine<LoadOutcome> {

@@ -12,6 +12,10 @@ import { subjectsOf } from '../../src/wire/subjects.ts';
 import { blockFilesIn, flipBit } from '../support/block-files.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import type { ConformanceWorld } from './world.ts';
+import { keyringOf } from '../../src/sdk/options/encryption-keys.ts';
+import { peekAtFrame } from '../../src/sealing/frame.ts';
+import type { Key } from '../../src/sealing/keys.ts';
+import { storedFrameIn } from '../../src/sealing/stored.ts';
 
 /** The broker reserves it for each world's stream. */
 const ledgerBytesMax = 16 * 1024 ** 2;
@@ -37,6 +41,7 @@ export async function makeNatsWorld(
 ): Promise<NatsWorld> {
   const fleet = `f${randomBytes(6).toString('hex')}`;
   const snapshots = snapshotSubjectsOf(fleet);
+  const keys = keyringOf({});
   const logged: string[] = [];
   const write = (fields: object, message: string): void => {
     logged.push(`${message} ${JSON.stringify(fields)}`);
@@ -48,7 +53,7 @@ export async function makeNatsWorld(
   const open = async (id: string): Promise<NatsClient> => {
     const proxy = await startTcpProxy(server);
     proxies.set(id, proxy);
-    const address = { servers: proxy.url, role: 'test', id };
+    const address = { servers: proxy.url, role: 'test', id, keys };
     return { proxy, ports: await openNatsPorts({ ...address, fleet, ledgerBytesMax, log }) };
   };
   const client = (id: string): Promise<NatsClient> => {
@@ -71,7 +76,22 @@ export async function makeNatsWorld(
     }
   };
 
+  /** The ends of the sealed messages that hold this text. */
+  const tagsOf = (text: string, key: Key): Promise<Uint8Array[]> =>
+    manage(async ({ streams }) => {
+      const tags: Uint8Array[] = [];
+      for await (const { config, state } of streams.list()) {
+        if (!config.name.endsWith(fleet)) continue;
+        for (let seq = Math.max(1, state.first_seq); seq <= state.last_seq; seq += 1) {
+          const frame = storedFrameIn((await streams.getMessage(config.name, { seq })).data);
+          if (frame !== null && peekAtFrame(key, frame).includes(text)) tags.push(frame.subarray(-16));
+        }
+      }
+      return tags;
+    });
+
   return {
+    isSealed: keys !== undefined,
     fleet,
     snapshots,
     manage,
@@ -96,11 +116,14 @@ export async function makeNatsWorld(
       }),
     damageMessages: async (text) => {
       if (!('storeDir' in server)) throw new Error("this server's files are unknown");
+      const needles = keys?.first ? await tagsOf(text, keys.first) : [text];
       // A running server would answer from its cache.
       await server.kill('SIGINT');
       for (const path of blockFilesIn(server.storeDir)) {
-        const offset = readFileSync(path).indexOf(text);
-        if (offset >= 0) flipBit(path, offset);
+        for (const needle of needles) {
+          const offset = readFileSync(path).indexOf(needle);
+          if (offset >= 0) flipBit(path, offset);
+        }
       }
       await server.restart();
     },

@@ -45,12 +45,14 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
     it.each([0, 1, 4_096, LARGE])('of %i bytes load unchanged on any connection', async (length) => {
       const [writer, queries] = [await connect('a'), await connect('b')];
       const data = noise(length);
-      const hash = createHash('sha256').update(data).digest('hex');
+      const { hash, bytes } = world.isSealed
+        ? { hash: expect.stringMatching(/^[0-9a-f]{64}$/), bytes: expect.any(Number) }
+        : { hash: createHash('sha256').update(data).digest('hex'), bytes: length };
       const outcome = await save(world, writer, { sequence: 9, data });
       expect(outcome).toMatchObject({ kind: 'saved', hash });
       const name = outcome.kind === 'saved' ? outcome.name : '';
       expect(name).toMatch(/^9-[A-Za-z0-9]+$/);
-      expect(await listed(world, queries)).toEqual([{ name, sequence: 9, bytes: length, hash }]);
+      expect(await listed(world, queries)).toEqual([{ name, sequence: 9, bytes, hash }]);
       const loaded = await load(world, queries, name);
       expect(loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data)).toBe(0);
     });
@@ -165,7 +167,8 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect(await names(ledger)).toEqual([second]);
     });
 
-    it('are kept if their last part was stored but not acknowledged', async () => {
+    it('are kept if their last part was stored but not acknowledged', async ({ skip }) => {
+      skip(world.isSealed === true, 'a sealed snapshot is never empty');
       const [writer, queries] = [await connect('a'), await connect('b')];
       world.swallowNextPartAcknowledgement('a');
       // An empty snapshot has no chunks, only a manifest.

@@ -9,6 +9,8 @@ import type { Bus, Clock, Ledger, Random } from '../../src/ports.ts';
 export interface ConformanceWorld {
   readonly clock: Clock;
   readonly random: Random;
+  /** The ports have the keys of `CONCLAVE_ENCRYPTION_KEYS`. */
+  readonly isSealed?: boolean;
   /** The bus of client `id`, connected. The same id gives the same bus. */
   bus(id: string): Promise<Bus>;
   /** The fleet's ledger as client `id` sees it: over that client's link, followed on that client's bus. */

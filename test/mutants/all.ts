@@ -13,6 +13,7 @@ import type { Mutant } from './mutant.ts';
 import { permissions } from './permissions.ts';
 import { python } from './python.ts';
 import { sources } from './sources.ts';
+import { sealing } from './sealing.ts';
 import { tasks } from './tasks.ts';
 import { undos } from './undos.ts';
 import { values } from './values.ts';
@@ -31,6 +32,7 @@ export const mutants: readonly Mutant[] = [
   ...sources,
   ...approvals,
   ...permissions,
+  ...sealing,
   ...python,
   ...callers,
 ];

@@ -147,7 +147,7 @@ test("a change of a restored stream's leader does not stop a source, but a recre
   });
   cleanUp(() => ports.close());
   const [access, path, show] = [
-    { bus: ports.bus, timeoutMs: PATIENCE_MS },
+    { bus: ports.plain.bus, timeoutMs: PATIENCE_MS },
     join(newFolder(), 'dump'),
     () => undefined,
   ];

@@ -1,7 +1,7 @@
 /** Which folder may import which, and where each package may be used. `tidy.ts` enforces both. */
 
 const anything = ['actors/', 'src/', 'node:', 'npm:'];
-const belowAdapters = ['src/coroutine.ts', 'src/snapshots/'];
+const belowAdapters = ['src/coroutine.ts', 'src/snapshots/', 'src/sealing/'];
 const belowSdk = [
   'src/domain/',
   'actors/',
@@ -45,6 +45,8 @@ const command = [
     'src/http/',
     'src/mcp/',
     'src/nats/',
+    'src/sealing/',
+    'src/coroutine.ts',
     'src/simulation/',
     'npm:',
   ],
@@ -57,6 +59,7 @@ const command = [
     'ledger/verify',
     'agent/signals',
     'definition/releases',
+    'options/encryption-keys',
     'options/load-pino',
   ].map((name) => `src/sdk/${name}.ts`),
   // For the same reason: what handlers use, and the texts of events.
@@ -115,7 +118,7 @@ const domainOrder = [
   'pauses',
   'limits',
   'votes',
-  'divergence',
+  ['divergence', 'encryption'],
   'calls',
   ['versions', 'output', 'retention'],
   'capacity',
@@ -156,6 +159,12 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/ports.ts': ['src/domain/', 'actors/'],
   'src/coroutine.ts': ['src/ports.ts'],
   'src/snapshots/': ['src/ports.ts', 'src/coroutine.ts', 'node:crypto'],
+  'src/sealing/': [
+    ...['domain/', 'ports.ts', 'coroutine.ts', 'wire/', 'snapshots/'].map((name) => `src/${name}`),
+    'src/runtime/messaging/bus-decorator.ts',
+    'node:crypto',
+    'node:zlib',
+  ],
   // Beside the wire, not below it: a reader may use the codec, and the codec calls readers.
   'src/migrations/': ['src/domain/', 'src/wire/'],
   'src/wire/': [
@@ -210,6 +219,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/sdk/': outsideSdk,
   ...inOrder('src/sdk/', [...outsideSdk, ...besideOrdered], ['fleet', 'definition', 'tasks', 'options']),
+  'src/sdk/options/encryption-keys.ts': ['src/domain/', 'src/files/', 'src/sealing/keys.ts'],
   // A standby warms up with a simulated fail-over, which it loads when it needs it.
   'src/sdk/agent/warm-up.ts': ['type:src/runtime/', 'src/simulation/warm-up-script.ts', 'node:'],
   // The two rules may not import each other either.

@@ -11,6 +11,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { LedgerSource } from '../../src/runtime/reads/past/ledger-source.ts';
 import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
+import { keyringOf } from '../../src/sdk/options/encryption-keys.ts';
 
 const GAP_PAUSE_MS = 500;
 
@@ -20,7 +21,7 @@ export async function watchLedger(
   fleet: string,
   hear: (sequence: number, data: Uint8Array) => void,
 ): Promise<Pick<NatsPorts, 'ledger' | 'close'>> {
-  const address = { servers, role: 'test', id: 'record' };
+  const address = { servers, role: 'test', id: 'record', keys: keyringOf({}) };
   const ports = await openNatsPorts({ ...address, fleet, mayCreate: false, log: silentLog });
   const source = new LedgerSource(ports.ledger);
   let next = 1;

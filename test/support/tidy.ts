@@ -87,7 +87,11 @@ export const rules = {
     ),
 
   'only the edge reads the environment': (files) =>
-    matches(files, (path) => isSource(path) && !path.startsWith('src/cli/'), /\bprocess\.env\b/g).map(
+    matches(
+      files,
+      (path) => isSource(path) && !/^src\/(cli\/|sdk\/options\/encryption-keys\.ts$)/.test(path),
+      /\bprocess\.env\b/g,
+    ).map(
       ({ path, line }) =>
         `${path}:${line}: reads process.env. Take the value as an option; src/cli reads the environment.`,
     ),

@@ -118,16 +118,16 @@ async function copyAndVerify(job: Job, domain: string): Promise<BackupReport> {
   // The disk is written while the files are verified.
   const synced = Promise.all(Object.values(copies).map(({ path }) => syncDump(path)));
   const verified = steps.run('verifying the copies', (show) =>
-    verifyCopies({ ...copies, ledger }, fleet, (done, total) => {
+    verifyCopies({ ...copies, ledger }, job, (done, total) => {
       access.signal?.throwIfAborted();
       show(done, total);
     }),
   );
   await Promise.allSettled([synced, verified]);
-  const [{ ranges, dense }] = await Promise.all([verified, synced]);
+  const [{ ranges, dense, keyIds }] = await Promise.all([verified, synced]);
   await syncFolder(dirname(resolve(folder)));
   access.signal?.throwIfAborted();
-  await writeManifest(folder, { fleet, at, domain, ranges, dense, files });
+  await writeManifest(folder, { fleet, at, domain, ranges, dense, ...(keyIds && { keyIds }), files });
   return reportOf(job, { at, copies: { ...copies, ledger }, ranges });
 }
 

@@ -59,6 +59,8 @@ export interface BackupManifest {
   readonly ranges: MessageRanges;
   /** The streams whose frames a restore may have to split. Absent means all. */
   readonly dense?: readonly StreamKind[];
+  /** The ids of the encryption keys that a restored fleet needs. Absent if nothing is sealed. */
+  readonly keyIds?: readonly string[];
   /** By path within the backup, with `/` as the separator. */
   readonly files: Readonly<Record<string, FileDigest>>;
 }

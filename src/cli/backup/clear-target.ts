@@ -20,11 +20,13 @@ import { ledgerLast, streamNamesOf, streamTable } from '../../nats/streams/strea
 import { decodeEntry } from '../../wire/encoding/entry.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import type { Job } from './job.ts';
+import { plainBytes } from './stored-bytes.ts';
 
 /** What the events are about that agents cause merely by running. Any other event, also one of a later release, counts as work. */
 const idleTopics: ReadonlySet<string> = new Set([
   'term',
   'format',
+  'encryption',
   'member',
   'request',
   'statechart',
@@ -87,19 +89,16 @@ async function closeIdleLedger(job: Job, ledger: StreamDescription): Promise<voi
 }
 
 /** Checks the entries after `checked`, and returns the sequence of the last. */
-async function requireIdle(
-  { access, fleet }: Job,
-  ledger: StreamDescription,
-  checked: number,
-): Promise<number> {
+async function requireIdle(job: Job, ledger: StreamDescription, checked: number): Promise<number> {
+  const { access, fleet } = job;
   const { stream } = subjectsOf(fleet);
   const { first, last } = rangeOf(ledger);
   if (!(first <= 1)) throw hasData(fleet, `its ledger has reached entry ${last}`);
   for (let seq = checked + 1; seq <= last; seq += 1) {
     const read = await ask(access, `STREAM.MSG.GET.${stream}`, { seq });
-    const entry = decodeEntry(
-      dataOf(answerOf(access, read, `entry ${seq} of stream ${stream} cannot be read`)),
-    );
+    const what = `entry ${seq} of stream ${stream}`;
+    const data = dataOf(answerOf(access, read, `${what} cannot be read`));
+    const entry = decodeEntry(plainBytes(job, { kind: 'entry', place: seq }, data, what));
     if (entry === null)
       throw hasData(fleet, `entry ${seq} of its ledger cannot be decoded, and may record work`);
     const work = entry.events.find(

@@ -10,6 +10,8 @@ import type { Log } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import type { ConnectOptions } from '../../sdk/fleet/options.ts';
 import type { Copies, MessageRange, MessageRanges } from './backup-folder.ts';
+import { UNSEALED } from '../../domain/base/key-ids.ts';
+import { Keyring } from '../../sealing/keys.ts';
 
 export interface Steps {
   /** Announces a step, and shows its progress until it ends. */
@@ -28,6 +30,8 @@ export interface JobOptions {
 export interface Job extends JobOptions {
   readonly access: StreamAccess;
   readonly ports: NatsPorts;
+  /** A job reads the streams beneath the ports, and so opens their messages itself. */
+  readonly keys: Keyring;
 }
 
 /** JetStream needs up to ten seconds to elect a leader, which should not undo a long copy. */
@@ -50,7 +54,8 @@ export async function withJob<T>(options: JobOptions, use: (job: Job) => Promise
     return await use({
       ...options,
       ports,
-      access: { bus: ports.bus, jetstreamDomain, inboxPrefix, timeoutMs },
+      keys: address.keys ?? new Keyring(UNSEALED),
+      access: { bus: ports.plain.bus, jetstreamDomain, inboxPrefix, timeoutMs },
     });
   } finally {
     await ports.close();

@@ -174,11 +174,17 @@ async function prepare(
  * A manifest's digests prove that the files are those which were verified when they were made. Without one, they are verified now. A
  * thorough check always verifies them, which shows that this release can read them too.
  */
-async function checkBackup({ folder, fleet, steps }: Job, isThorough: boolean): Promise<CheckedBackup> {
+async function checkBackup(job: Job, isThorough: boolean): Promise<CheckedBackup> {
+  const { folder, fleet, steps, keys } = job;
   const manifest = await readManifest(folder);
   if (manifest !== null)
     await steps.run('checking the digests', (show) => checkDigests(folder, manifest, show));
   const copies = await readCopies(folder, fleet, manifest);
+  const lacking = manifest?.keyIds?.filter((id) => !keys.ids.includes(id)) ?? [];
+  if (lacking.length > 0 && !isThorough)
+    steps.warn(
+      `the agents of the restored fleet need these encryption keys, which this command lacks: ${lacking.join(', ')}`,
+    );
   if (manifest !== null && !isThorough)
     return {
       at: manifest.at,
@@ -188,7 +194,7 @@ async function checkBackup({ folder, fleet, steps }: Job, isThorough: boolean): 
       dense: manifest.dense ?? ledgerLast,
     };
   const { lastAt, ...verified } = await steps
-    .run('verifying the copies', (show) => verifyCopies(copies, fleet, show))
+    .run('verifying the copies', (show) => verifyCopies(copies, job, show))
     .catch((error: unknown) => {
       throw error instanceof Inconsistent ? damagedBackup(folder, error.message) : error;
     });

@@ -32,6 +32,10 @@ import { partIn } from '../../runtime/values/records.ts';
 import { chunkCount, decodeManifest, type Manifest } from '../../snapshots/manifest.ts';
 import { hashOf, recordOf } from '../../wire/encoding/entry.ts';
 import type { Copies, MessageRange, MessageRanges } from './backup-folder.ts';
+import { plainBytes, type Opener } from './stored-bytes.ts';
+import { UNSEALED } from '../../domain/base/key-ids.ts';
+import type { FrameBinding } from '../../sealing/frame.ts';
+import { storedKeyOf } from '../../sealing/stored.ts';
 
 /** The copies do not add up to a fleet. */
 export class Inconsistent extends Error {}
@@ -44,12 +48,14 @@ export interface Verified {
   readonly dense: readonly StreamKind[];
   /** The size of the largest message, without its headers. */
   readonly messageBytesMax: number;
+  /** The encryption keys that a fleet needs to continue from the copies. Absent if nothing is sealed. */
+  readonly keyIds?: readonly string[];
 }
 
-/** Throws `Inconsistent`, and `NewerFormat` for the data of a newer release. */
-export async function verifyCopies(copies: Copies, fleet: string, show: ShowBytes): Promise<Verified> {
-  const reader = new CopyReader(copies, show);
-  const snapshots = await listSnapshots(reader, fleet);
+/** Throws `Inconsistent`, `NO_KEY`, and `NewerFormat` for the data of a newer release. */
+export async function verifyCopies(copies: Copies, opener: Opener, show: ShowBytes): Promise<Verified> {
+  const reader = new CopyReader(copies, opener, show);
+  const snapshots = await listSnapshots(reader, opener.fleet);
   const state = await replayLedger(reader, snapshots);
   await checkValues(reader, state);
   return {
@@ -57,6 +63,7 @@ export async function verifyCopies(copies: Copies, fleet: string, show: ShowByte
     lastAt: state.at,
     dense: [...reader.dense],
     messageBytesMax: reader.messageBytesMax,
+    ...([...reader.keyIds].some((id) => id !== UNSEALED) && { keyIds: [...reader.keyIds] }),
   };
 }
 
@@ -65,15 +72,26 @@ class CopyReader {
   readonly copies: Copies;
   readonly ranges: Partial<Record<StreamKind, MessageRange>> = {};
   readonly dense = new Set<StreamKind>();
+  /** Of the messages that were opened. */
+  readonly keyIds = new Set<string>();
   messageBytesMax = 0;
+  readonly #opener: Opener;
   readonly #show: ShowBytes;
   readonly #total: number;
   #done = 0;
 
-  constructor(copies: Copies, show: ShowBytes) {
+  constructor(copies: Copies, opener: Opener, show: ShowBytes) {
+    this.#opener = opener;
     this.copies = copies;
     this.#show = show;
     this.#total = sumOf(Object.values(copies), ({ description }) => Number(description.state['bytes']));
+  }
+
+  open(bound: Omit<FrameBinding, 'fleet'>, data: Uint8Array, what: string): Uint8Array {
+    const keyId = storedKeyOf(data);
+    // A plain value is read with any list of keys.
+    if (keyId !== null && (keyId !== UNSEALED || bound.kind !== 'value')) this.keyIds.add(keyId);
+    return plainBytes(this.#opener, bound, data, what);
   }
 
   /** Nothing if the backup lacks the stream. */
@@ -140,7 +158,13 @@ async function loadSnapshot(reader: CopyReader, snapshot: CopiedSnapshot): Promi
     const index = snapshot.chunks.get(sequence);
     if (index !== undefined) data?.copy(bytes, Math.min(index * snapshot.chunkBytes, bytes.length));
   }
-  const read = hashOf(bytes) === snapshot.hash ? readSnapshot(bytes, snapshot, silentLog) : null;
+  if (hashOf(bytes) !== snapshot.hash) return null;
+  const plain = reader.open(
+    { kind: 'snapshot', place: snapshot.sequence },
+    bytes,
+    `snapshot ${snapshot.name}`,
+  );
+  const read = readSnapshot(plain, snapshot, silentLog);
   if (read instanceof NewerFormat) throw read;
   return read;
 }
@@ -168,7 +192,12 @@ async function replayLedger(reader: CopyReader, snapshots: readonly CopiedSnapsh
   for await (const { sequence, data } of reader.messages('ledger')) {
     if (data === null) throw new Inconsistent(`entry ${sequence} of the ledger was deleted`);
     // The state may keep views of an entry's bytes, and the reader reuses its buffer.
-    const { entry, hash, newerFormat } = recordOf(sequence, Buffer.from(data));
+    const plain = reader.open(
+      { kind: 'entry', place: sequence },
+      Buffer.from(data),
+      `entry ${sequence} of the ledger`,
+    );
+    const { entry, hash, newerFormat } = recordOf(sequence, plain);
     if (entry === null)
       throw newerFormat ?? new Inconsistent(`entry ${sequence} of the ledger cannot be decoded`);
     if (base === null) {
@@ -211,9 +240,11 @@ async function checkValues(reader: CopyReader, state: FleetState): Promise<void>
   const unmet = bySequence(needs);
   const damaged = new Set<number>();
   for await (const { sequence, data } of reader.messages('values')) {
-    if (data === null) continue;
-    if (unmet.get(sequence)?.some(({ part }) => typeof partIn(data, part) === 'string'))
-      damaged.add(sequence);
+    const its = unmet.get(sequence);
+    if (data === null || its === undefined) continue;
+    const place = state.valueStream?.id ?? '';
+    const plain = reader.open({ kind: 'value', place }, data, `message ${sequence} of the value stream`);
+    if (its.some(({ part }) => typeof partIn(plain, part) === 'string')) damaged.add(sequence);
     else unmet.delete(sequence);
   }
   const [copy, range] = [reader.copies.values, reader.ranges.values];

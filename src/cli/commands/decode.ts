@@ -15,6 +15,10 @@ export function addDecode(program: Command): void {
   program
     .command('decode')
     .description('print a JSON or MessagePack message from standard input as readable JSON')
+    .addHelpText(
+      'after',
+      '\nWith encryptionKeys, it also opens a sealed message. It cannot check who sealed it.',
+    )
     .action(decode);
 }
 
@@ -22,7 +26,8 @@ const source: InputFile = { field: 'input', path: STANDARD_INPUT, bytesMax: file
 
 async function decode(_options: object, command: Command): Promise<void> {
   const { isJson } = sharedOptionsOf(command);
-  for (const value of await valuesIn(readBytes(source))) {
+  const { unsealedInput } = await import('../encryption/unsealed-input.ts');
+  for (const value of await valuesIn(await unsealedInput(readBytes(source), command))) {
     if (isJson) printExact(`${JSON.stringify(value, readable)}\n`);
     else printAnswer(false, value, () => jsonBlock(value, readable));
   }

@@ -66,10 +66,11 @@ async function tryAgent(words: readonly string[], { check }: Options, command: C
     log: silentLog,
   });
   const options = {
-    bus: ports.bus,
+    bus: ports.plain.bus,
     url: server.url,
     command: words,
-    env: process.env,
+    // The scripted leader has no keys.
+    env: { ...process.env, CONCLAVE_ENCRYPTION_KEYS: undefined, CONCLAVE_ENCRYPTION_KEYS_FILE: undefined },
     patienceMs: timeoutMs,
   };
   let [tried, broken, skipped] = [0, 0, 0];

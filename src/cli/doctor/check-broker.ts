@@ -46,7 +46,7 @@ export async function checkPrivateRoot(diagnostics: Diagnostics): Promise<Findin
     const sentAt = ports.clock.now();
     const { kind } = await request(ports, probe, ROUND_TIMEOUT_MS);
     if (kind !== 'noResponders') {
-      const names = kind === 'timeout' ? await ports.bus.listenersOf(probe, LISTENERS_MS) : [];
+      const names = kind === 'timeout' ? await ports.plain.bus.listenersOf(probe, LISTENERS_MS) : [];
       return [roundTripUnknown(), intruder({ kind, refusals, probe, fleet: subjects.fleet, names })];
     }
     tookMs.push(ports.clock.now() - sentAt);
@@ -93,7 +93,7 @@ function intruder(of: {
 }
 
 export function checkPayload({ ports, settings }: Diagnostics): Finding {
-  const { payloadBytesMax } = ports.bus;
+  const { payloadBytesMax } = ports.plain.bus;
   const { entryBytesMax } = settings;
   const half = Math.floor(payloadBytesMax / 2);
   const names = `settings.entryBytesMax${settings.payloadBytesMax > half ? ' and settings.payloadBytesMax' : ''}`;

@@ -32,7 +32,8 @@ export async function surveyLedgers(
   subjects: Subjects,
   listenMs: number,
 ): Promise<LedgerSurvey> {
-  const { bus, clock } = ports;
+  const { clock } = ports;
+  const { bus } = ports.plain;
   const heard: LedgerId[] = [];
   const orders = bus.subscribe(subjects.agent('orders', '*'), ({ headers }) => {
     const id = parseLedgerId(headers[LEDGER_HEADER]);

@@ -27,7 +27,7 @@ interface Failure {
 export type ValueOrFailure<T> = { readonly value: T } | Failure;
 
 export interface Diagnostics {
-  readonly ports: Pick<NatsPorts, 'bus' | 'clock' | 'random' | 'serverInfo'>;
+  readonly ports: Pick<NatsPorts, 'bus' | 'plain' | 'clock' | 'random' | 'serverInfo'>;
   readonly subjects: Subjects;
   /** The given ones, over those that the fleet stores. */
   readonly settings: Settings;
@@ -86,7 +86,7 @@ export async function diagnose(
     askStatus(parts),
     asked(client.agents()),
     asked(client.settings()),
-    ledger.kind === 'answer' ? surveyAround(ports.bus, ledger.body, connectionsSubject) : [],
+    ledger.kind === 'answer' ? surveyAround(ports.plain.bus, ledger.body, connectionsSubject) : [],
   ]);
   const heartbeats = await listening.end(listenMs);
   const streams = { snapshots, ledger, values };

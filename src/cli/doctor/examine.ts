@@ -77,8 +77,8 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     },
   });
   try {
-    const { bus, random, serverInfo } = ports;
-    const parts = { bus, clock, random, serverInfo };
+    const { bus, plain, random, serverInfo } = ports;
+    const parts = { bus, plain, clock, random, serverInfo };
     const [diagnostics, ledgers] = await Promise.all([
       diagnose(parts, { fleet, refusals, listenMs, settings, givenSettings, jetstreamDomain, desired }),
       surveyLedgers(parts, subjectsOf(fleet), listenMs),

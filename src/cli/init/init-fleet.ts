@@ -85,7 +85,7 @@ export async function initFleet(options: InitOptions): Promise<Initialized> {
   });
   try {
     const { jetstreamDomain, inboxPrefix } = connect;
-    const access = { bus: ports.bus, jetstreamDomain, inboxPrefix, timeoutMs: options.timeoutMs };
+    const access = { bus: ports.plain.bus, jetstreamDomain, inboxPrefix, timeoutMs: options.timeoutMs };
     const request = requestOf(access);
     const context: Context = {
       ...options,
@@ -110,7 +110,8 @@ export async function initFleet(options: InitOptions): Promise<Initialized> {
 
 async function requireNewFleet(context: Context, streams: Streams): Promise<void> {
   const { ports, fleet, request, connect, subjects, isForced, warnings } = context;
-  const { bus, serverInfo: server } = ports;
+  const { plain, serverInfo: server } = ports;
+  const { bus } = plain;
   const { jetstreamDomain } = connect;
   const elsewhere = await findLedgerElsewhere({ fleet, bus, request, server, jetstreamDomain });
   if (elsewhere !== null) throw elsewhere;
@@ -134,7 +135,7 @@ async function requireNewFleet(context: Context, streams: Streams): Promise<void
 
 /** Says nothing if the ledger's servers cannot be asked, as through a leaf node. */
 async function warnOfMinority({ ports, warnings }: Context, ledger: StreamDescription): Promise<void> {
-  const servers = await surveyAround(ports.bus, ledger, SURVEY_SUBJECT);
+  const servers = await surveyAround(ports.plain.bus, ledger, SURVEY_SUBJECT);
   const { cluster = '' } = replicationOf(ledger);
   const text = servers.some((server) => server.cluster === cluster) ? minorityText(cluster, servers) : null;
   if (text !== null) warnings.push(text);

@@ -23,7 +23,17 @@ export type LogLevel = (typeof logLevels)[number];
 
 export type Login = Pick<
   ConnectOptions,
-  'user' | 'pass' | 'token' | 'creds' | 'nkey' | 'jwt' | 'tls' | 'jetstreamDomain' | 'inboxPrefix'
+  | 'user'
+  | 'pass'
+  | 'token'
+  | 'creds'
+  | 'nkey'
+  | 'jwt'
+  | 'tls'
+  | 'jetstreamDomain'
+  | 'inboxPrefix'
+  | 'encryptionKeys'
+  | 'encryptionKeysFile'
 >;
 
 export interface SharedOptions {
@@ -127,7 +137,15 @@ const shared = new WeakSet<Option>();
 const configurations = new WeakMap<Command, Configuration>();
 
 /** Commands that need no fleet must work with an invalid configuration. */
-const alone: ReadonlySet<string> = new Set(['decode', 'graph', 'token', 'completion', 'config', 'schema']);
+const alone: ReadonlySet<string> = new Set([
+  'decode',
+  'graph',
+  'token',
+  'completion',
+  'config',
+  'schema',
+  'encryption',
+]);
 
 /** Builds a command's configuration before it runs. A command that only sometimes needs a fleet calls it again then. Throws `INVALID`. */
 export async function configure(command: Command, needsFleet = !alone.has(command.name())): Promise<void> {
@@ -182,6 +200,8 @@ function loginOf(configuration: Configuration): Login {
     tls: Object.keys(files).length === 0 ? undefined : files,
     jetstreamDomain: value('nats.jetstreamDomain'),
     inboxPrefix: value('nats.inboxPrefix'),
+    encryptionKeys: value('encryptionKeys'),
+    encryptionKeysFile: value('encryptionKeysFile'),
   });
 }
 
@@ -200,6 +220,8 @@ function loginSources(configuration: Configuration): Readonly<Record<string, str
     'tls.caFile': from('nats.tlsCa'),
     jetstreamDomain: from('nats.jetstreamDomain'),
     inboxPrefix: from('nats.inboxPrefix'),
+    encryptionKeys: from('encryptionKeys'),
+    encryptionKeysFile: from('encryptionKeysFile'),
   };
 }
 

@@ -32,6 +32,7 @@ export const errorKinds = {
   REPLACED: { status: 409, isRetryable: false },
   NO_LEADER: { status: 503, isRetryable: true },
   NO_NATS: { status: 503, isRetryable: true },
+  NO_KEY: { status: 503, isRetryable: true },
   TIMEOUT: { status: 504, isRetryable: true },
   CLOSED: { status: 409, isRetryable: false },
   LEDGER_MISCONFIGURED: { status: 500, isRetryable: false },

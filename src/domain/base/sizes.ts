@@ -104,6 +104,8 @@ export const bytesInEntry = {
 export const bytesInMessage = {
   /** Our headers, which the broker counts towards the message size. */
   headers: 500,
+  /** With encryption keys: a frame and the map in which it is stored, or a frame and the JSON around a message's headers. */
+  sealing: 128,
   /** A report without its result or error; an estimate. */
   report: 80,
   /** A saved value in a report, without its name and content. */

@@ -46,6 +46,7 @@ import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { typesFeature } from '../types/types-feature.ts';
 import { bulkSendsFeature } from '../messages/bulk-sends-feature.ts';
+import { encryptionFeature } from '../encryption/encryption-feature.ts';
 import { hangsFeature } from '../hangs/hangs-feature.ts';
 import { settingsFeature } from '../settings/settings-feature.ts';
 import { coldRowsFeature } from './cold-rows-feature.ts';
@@ -123,6 +124,7 @@ const features = Object.values({
   settings: settingsFeature,
   bulkSends: bulkSendsFeature,
   hangs: hangsFeature,
+  encryption: encryptionFeature,
   overtakes: overtakesFeature,
   sparedRuns: sparedRunsFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

@@ -36,6 +36,7 @@ import { recipientsModel } from '../keys/recipients-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
 import { holdModel } from '../restores/hold-model.ts';
 import { typesModel } from '../types/types-model.ts';
+import { encryptionModel } from '../encryption/encryption-model.ts';
 import { hangsModel } from '../hangs/hangs-model.ts';
 import { settingsModel } from '../settings/settings-model.ts';
 import { coldRowsModel } from '../archive/cold-rows-model.ts';
@@ -76,6 +77,7 @@ const models = {
   settings: settingsModel,
   bulkSends: bulkSendsModel,
   hangs: hangsModel,
+  encryption: encryptionModel,
   overtakes: overtakesModel,
   sparedRuns: sparedRunsModel,
 };

@@ -1,4 +1,5 @@
 /** Texts that say why the ledger cannot be used, in a status, an error or the log. */
+import { lockedText } from '../base/key-ids.ts';
 
 /** The reason shown when the NATS server responds but JetStream does not. */
 export const JETSTREAM_SILENT =
@@ -24,7 +25,8 @@ export function ledgerFaultText(reason: string | null): string | null {
 export const UNREADABLE_REMEDY =
   "see the server's log; if one replica is damaged, let another lead with `nats stream cluster step-down`";
 
-/** For an entry or a snapshot that the broker counts as stored, and does not deliver. */
-export function unreadableText(what: string): string {
+/** For an entry or a snapshot that the broker counts as stored, and does not deliver, or whose key this process lacks. */
+export function unreadableText(what: string, missingKey?: string): string {
+  if (missingKey !== undefined) return `${what} ${lockedText(missingKey)}`;
   return `nats-server holds ${what}, but cannot read it: ${UNREADABLE_REMEDY}`;
 }

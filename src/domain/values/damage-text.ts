@@ -13,3 +13,8 @@ export function damageRemedy(fleet: string, stream: string): string {
     `as a last resort, see what ${commandText(fleet, 'accept-loss --dry-run')} would give up`,
   ].join('; ');
 }
+
+export function missingKeyRemedy(fleet: string, keyId: string): string {
+  const lastResort = commandText(fleet, `accept-loss --lost-key ${keyId} --dry-run`);
+  return `add that key to the encryptionKeys of the electable agents; if it is lost for good, see what ${lastResort} would give up`;
+}

@@ -76,6 +76,8 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   lowerVersion: [addLowerVersion],
   seekSource: { omitted: 'it repeats or skips messages, so only the command and the SDK offer it' },
   removeSource: { omitted: 'it repeats or skips messages, so only the command and the SDK offer it' },
+  encryption: { omitted: 'only the command offers it, together with a scan of the streams' },
+  rewrite: { omitted: 'it cannot be undone, so only the command offers it' },
   acceptLoss: { omitted: 'it cannot be undone, so only the command offers it' },
 };
 

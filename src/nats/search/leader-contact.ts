@@ -4,6 +4,7 @@ import type { Bus, Clock, RequestOutcome } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { numberAt, parseObject } from '../streams/jetstream-api.ts';
 import { isServed } from './probes.ts';
+import { leaderSubjectsOf } from '../../wire/messages/leader-probe.ts';
 
 /** An unanswered request counts for this long, so a client that has given up stops searching. */
 const unansweredMs = 30_000;
@@ -16,7 +17,6 @@ export class LeaderContact {
   heardAt = -Infinity;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #subjects: Subjects;
-  /** Standbys act on a `trigger` whatever its body is, so that subject must never get a probe. */
   readonly #ofLeader: RegExp;
   #unanswered: { readonly subject: string; readonly at: number } | null = null;
   /** Only for an agent. */
@@ -26,9 +26,7 @@ export class LeaderContact {
   constructor(clock: Pick<Clock, 'now'>, subjects: Subjects) {
     this.#clock = clock;
     this.#subjects = subjects;
-    this.#ofLeader = new RegExp(
-      `^conclave\\.${subjects.fleet}\\.(?:api\\.(?!trigger$)|person\\.|agent\\.(?:join|report|ballot)\\.)`,
-    );
+    this.#ofLeader = leaderSubjectsOf(subjects.fleet);
   }
 
   /** An idle agent sends no requests, but misses the leader's directives. The subscription ends with the bus. */

@@ -11,6 +11,7 @@ import {
   type Json,
   type SendRequest,
 } from '../streams/jetstream-api.ts';
+import { isKeyRefusal } from '../../wire/messages/key-refusal.ts';
 
 const probeTimeoutMs = 2_000;
 /** The replicas of a stream answer their leader every second. */
@@ -19,7 +20,8 @@ const unavailable = String(errorKinds.NO_LEADER.status);
 
 /** A refusal counts too, unless it says that the fleet is unavailable. */
 export function isServed(outcome: RequestOutcome): boolean {
-  return outcome.kind === 'reply' && outcome.headers['Nats-Service-Error-Code'] !== unavailable;
+  if (outcome.kind !== 'reply') return false;
+  return outcome.headers['Nats-Service-Error-Code'] !== unavailable || isKeyRefusal(outcome);
 }
 
 export function reachesLeader(request: SendRequest, subject: string): Promise<boolean> {

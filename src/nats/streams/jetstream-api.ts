@@ -6,6 +6,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from '../errors.ts';
+import { parseObject } from '../../wire/encoding/json.ts';
 
 export type SendRequest = (message: BusRequest, done: (outcome: RequestOutcome) => void) => () => void;
 
@@ -36,7 +37,6 @@ export type ApiOutcome =
 const apiTimeoutMs = 2_000;
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export function callApi(
   request: SendRequest,
@@ -127,15 +127,7 @@ export function numberAt(body: Json, field: string): number | null {
   return typeof value === 'number' && Number.isSafeInteger(value) ? value : null;
 }
 
-export function parseObject(data: Uint8Array): Json | null {
-  try {
-    const value: unknown = JSON.parse(decoder.decode(data));
-    return isRecord(value) ? value : null;
-  } catch {
-    // Callers treat a reply that is not JSON like no reply.
-    return null;
-  }
-}
+export { parseObject };
 
 function isJetStreamError(value: unknown): value is JetStreamError {
   return isRecord(value) && typeof value['err_code'] === 'number' && typeof value['description'] === 'string';

@@ -42,6 +42,8 @@ export interface WorkerOptions extends WorkOptions, HeartbeatSource {
   readonly onWelcome: MemberRequestsOptions['onWelcome'];
   /** No leader seems to be answering join requests. */
   readonly onNobody: () => void;
+  /** The leader has refused a request for this agent's encryption keys. */
+  readonly onKeyRefused?: () => void;
   /** The broker had no receiver for a report. */
   readonly onNoResponders: () => void;
   readonly onJoined: () => void;

@@ -39,6 +39,8 @@ export interface ElectorOptions extends CoordinatorParts {
   readonly onLeading: () => void;
 }
 
+const KEY_REFUSED_MS = 30_000;
+
 export class Elector {
   readonly replica: Replica;
   readonly ledgerTime: LedgerTime;
@@ -55,6 +57,8 @@ export class Elector {
   readonly #dormancy: Dormancy;
   #leaderlessEndpoints: Subscription | null = null;
   #isWithdrawn = false;
+  /** Monotonic time. */
+  #campaignsFrom = -Infinity;
   /** The latest term seen in the ledger. Unlike the replica's, it survives a replay. */
   #term = 0;
 
@@ -125,6 +129,14 @@ export class Elector {
     if (this.isStandby && this.#watch.isLeaderAlive) this.#watch.look(true);
   }
 
+  /**
+   * Call when the leader has refused this agent for its encryption keys. It cannot hear the other candidates, and as the leader it would
+   * refuse them. So it leaves the next election to them, but not for ever: anybody can send that refusal.
+   */
+  keyRefused(): void {
+    this.#campaignsFrom = this.#options.clock.now() + KEY_REFUSED_MS;
+  }
+
   /** Call when a leader has answered. */
   led(): void {
     if (this.#campaign.isDormant) this.#dormancy.ordered();
@@ -152,7 +164,7 @@ export class Elector {
 
   /** Whether this process has caught up with the ledger and could lead. */
   get isStandby(): boolean {
-    return this.#following.isCaughtUp && !this.#campaign.isDormant;
+    return this.#following.isCaughtUp && !this.#campaign.isDormant && this.replica.lockedBy === null;
   }
 
   /** Whether this process would be the first candidate if the leader failed now. */
@@ -347,6 +359,7 @@ export class Elector {
   #couldLead(): boolean {
     if (
       this.#isWithdrawn ||
+      this.#options.clock.now() < this.#campaignsFrom ||
       this.replica.isBroken ||
       !this.isStandby ||
       this.#appender.disconnectedMs() !== 0

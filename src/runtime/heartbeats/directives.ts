@@ -28,6 +28,7 @@ import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { startsOf } from '../../lib/term-starts.ts';
 import { storedValuesOf } from '../../domain/settings/stored-settings.ts';
+import { brokerLimitOf } from '../messaging/sealing.ts';
 
 export interface DirectivesOptions extends Dependencies {
   readonly settings: Settings;
@@ -211,7 +212,7 @@ export class Directives {
       repeatMs: settings.heartbeatIntervalMs,
       standbys: standbys.map(({ id }) => id),
       hasRoom: standbys.length < this.#places,
-      entryBytesMax: Math.floor(payloadToFollow(settings, bus.payloadBytesMax) / 2),
+      entryBytesMax: Math.floor(payloadToFollow(settings, brokerLimitOf(bus)) / 2),
       format: state.format,
       ...(state.settings.length > 0 && { settings: storedValuesOf(state) }),
       ledgerAt: ledgerNow(),

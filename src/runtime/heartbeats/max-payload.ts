@@ -4,13 +4,15 @@ import type { MaxPayloadOf } from '../../domain/placement/eligibility/message-si
 import { defaultSettings, type Settings } from '../../domain/settings/settings.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import type { ReceivedHeartbeat } from './roster.ts';
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 
 export function announcedMaxPayload(roster: {
   get(id: AgentId): ReceivedHeartbeat | undefined;
 }): MaxPayloadOf {
   return ({ id, incarnation }) => {
     const heartbeat = roster.get(id);
-    return heartbeat?.incarnation === incarnation ? (heartbeat.maxPayload ?? Infinity) : null;
+    if (heartbeat?.incarnation !== incarnation) return null;
+    return (heartbeat.maxPayload ?? Infinity) - (heartbeat.keyIds === undefined ? 0 : bytesInMessage.sealing);
   };
 }
 

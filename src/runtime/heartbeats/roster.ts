@@ -17,6 +17,7 @@ import {
 import { RateLimiter } from '../messaging/rate-limiter.ts';
 import { hear } from '../messaging/agent-subscription.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
+import { NO_KEYS } from '../../domain/base/key-ids.ts';
 
 export interface ReceivedHeartbeat extends Heartbeat {
   readonly id: AgentId;
@@ -119,6 +120,12 @@ export class Roster {
   formatOf({ id, incarnation }: Member): number | null {
     const heartbeat = this.#heartbeats.get(id);
     return heartbeat?.incarnation === incarnation ? heartbeat.format : null;
+  }
+
+  /** The ids in the list of encryption keys of this member's process, or null if it has not been heard. */
+  keyIdsOf({ id, incarnation }: Member): readonly string[] | null {
+    const heartbeat = this.#heartbeats.get(id);
+    return heartbeat?.incarnation === incarnation ? (heartbeat.keyIds ?? NO_KEYS) : null;
   }
 
   healthOf(id: AgentId): number {

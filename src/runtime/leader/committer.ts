@@ -18,6 +18,8 @@ interface OpenEntry {
   readonly at: number;
   readonly events: LedgerEvent[];
   inputBytes: number;
+  /** The encryption key that stores after its last event. */
+  keyId: string;
   readonly waiters: (() => void)[];
 }
 
@@ -84,6 +86,7 @@ export class Committer {
     const entry = this.#openEntry() ?? this.#open();
     apply(replica.state, event, author, charts);
     entry.events.push(event);
+    entry.keyId = replica.state.storingKey;
     entry.inputBytes += this.#admittedBytes;
     this.#admittedBytes = 0;
     onApplied(event);
@@ -161,7 +164,7 @@ export class Committer {
     assert(!this.#isFinished, 'nothing follows the last entry of a term');
     const { replica, author, ledgerNow } = this.#options;
     const at = Math.max(replica.state.at, ledgerNow());
-    const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [] };
+    const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [], keyId: replica.state.storingKey };
     this.#queue.push(entry);
     beginEntry(replica.state, { sequence: this.#sequence + this.#queue.length - 1, term: author.term, at });
     this.poke();
@@ -187,13 +190,18 @@ export class Committer {
     };
     const data = encodeEntry(entry);
     const sentAt = clock.now();
-    appender.write(data, this.#sequence, (outcome) => {
-      if (this.#isStopped) return;
-      if (outcome === 'committed') {
-        this.appendTimes.add(clock.now() - sentAt);
-        this.#committed(next, entry, data);
-      } else this.#options.onOutcome(outcome);
-    });
+    appender.write(
+      data,
+      this.#sequence,
+      (outcome) => {
+        if (this.#isStopped) return;
+        if (outcome === 'committed') {
+          this.appendTimes.add(clock.now() - sentAt);
+          this.#committed(next, entry, data);
+        } else this.#options.onOutcome(outcome);
+      },
+      next.keyId,
+    );
   }
 
   #committed(done: OpenEntry, entry: Entry, data: Uint8Array): void {

@@ -25,6 +25,7 @@ import { Dispatch } from './dispatch/dispatch.ts';
 import { OwnStarts } from './own-starts.ts';
 import { Feed } from './dispatch/feed.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
+import { KeyWatch } from './watches/key-watch.ts';
 import { FormatWatch } from './watches/format-watch.ts';
 import { HangWatch } from './watches/hang-watch.ts';
 import { LedgerWatch } from './watches/ledger-watch.ts';
@@ -98,6 +99,7 @@ export class Leader {
   readonly sources: LeaderSources;
   readonly #electorates: LateElectorates;
   readonly #formatWatch: FormatWatch;
+  readonly #keyWatch: KeyWatch;
   readonly #hangWatch: HangWatch;
   /** Who requested an election. */
   #electionAsked: Pick<Asked, 'by'> = {};
@@ -141,6 +143,7 @@ export class Leader {
       onPolled: () => this.#recordRestore(),
     });
     this.#formatWatch = new FormatWatch(this);
+    this.#keyWatch = new KeyWatch(this);
     this.#hangWatch = new HangWatch(this, state);
     this.retention = new LeaderRetention(this);
     this.waits = new ClientWaits(this, state, this.retention.awaited, this.values.archive.reader);
@@ -169,6 +172,7 @@ export class Leader {
     this.#members.askAll();
     this.directives.start();
     this.#formatWatch.start();
+    this.#keyWatch.start();
     this.values.start();
     this.archiver.schedule();
   }
@@ -329,6 +333,7 @@ export class Leader {
     this.directives.close();
     this.#ledgerWatch.close();
     this.#formatWatch.close();
+    this.#keyWatch.close();
     this.#hangWatch.close();
     this.#alarm.close();
     this.listIndex.close();

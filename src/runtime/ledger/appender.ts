@@ -22,11 +22,13 @@ import type {
 import { AppendPatience } from './append-patience.ts';
 import { LedgerFault } from './ledger-fault.ts';
 import type { Log } from '../messaging/log.ts';
+import { UNSEALED } from '../../domain/base/key-ids.ts';
 
 export type WriteOutcome = 'committed' | 'foreign' | 'unresolved';
 
 interface Write {
   readonly data: Uint8Array;
+  readonly keyId: string;
   readonly sequence: number;
   readonly startedAt: number;
   giveUp: TimerHandle;
@@ -109,11 +111,11 @@ export class Appender {
   }
 
   /** Only one write may be in flight. `done` is called once, unless the write is abandoned or the appender is closed first. */
-  write(data: Uint8Array, sequence: number, done: (outcome: WriteOutcome) => void): void {
+  write(data: Uint8Array, sequence: number, done: (outcome: WriteOutcome) => void, keyId = UNSEALED): void {
     assert(this.#write === null, 'one append in flight');
     const { clock } = this.#options;
     const giveUp = clock.setTimeout(() => this.#finish('unresolved'), this.patienceMs);
-    this.#write = { data, sequence, startedAt: clock.now(), giveUp, extraMs: 0, done };
+    this.#write = { data, keyId, sequence, startedAt: clock.now(), giveUp, extraMs: 0, done };
     this.#patience.nextEntry();
     this.#send();
   }
@@ -208,12 +210,12 @@ export class Appender {
     const connection = this.#connection;
     if (write === null || connection === null) return;
     const { clock, settings } = this.#options;
-    const { data, sequence } = write;
+    const { data, keyId, sequence } = write;
     const sentAt = clock.now();
     const extraMs = this.#patience.extraMs(data.length, connection.isRemote === true);
     if (extraMs >= EXTRA_MS_MIN && extraMs > write.extraMs) this.#extend(write, extraMs);
     connection.append(
-      { data, expectedLast: sequence - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
+      { data, keyId, expectedLast: sequence - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
       (outcome) => {
         if (this.#write !== write) return;
         const isAnswered = outcome.kind === 'stored' || outcome.kind === 'refused';

@@ -5,7 +5,7 @@
  * I9   An entry is applied only if it continues the chain: genesis, sequence, term and previous hash (ledger rule 6 in
  *   docs/internals/design.md).
  * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7). What
- *   the broker holds and cannot read is no mismatch, and neither is a missing stream: the replica waits for them.
+ *   the broker holds and cannot read is no mismatch, and neither is a missing stream or key: the replica waits for them.
  */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { applyEntry } from '../../domain/fleet/apply.ts';
@@ -21,7 +21,7 @@ import type { Charts } from '../../domain/base/transitions.ts';
 import type { Clock, Ledger, LedgerReading, Random, StreamEnd } from '../../ports.ts';
 import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
-import { loadNewest, readFirst, type Loaded } from './snapshot-loader.ts';
+import { loadNewest, readFirst, readGenesis, type Loaded } from './snapshot-loader.ts';
 import { lacksEntry } from '../../lib/term-starts.ts';
 
 export interface ReplicaOptions {
@@ -78,8 +78,9 @@ export class Replica {
   #wholeOn: Ledger['broker'] = null;
   #isAdopting = false;
   #adoptTries = 0;
-  /** What the broker cannot read, as last logged. */
+  /** What cannot be read, as last logged. */
   #awaited: string | null = null;
+  #lock: { readonly sequence: number; readonly text: string } | null = null;
   /** Consecutive times that following stopped before an entry arrived. */
   #restarts = 0;
   #bytes = 0;
@@ -118,6 +119,11 @@ export class Replica {
     return this.#shortage?.text ?? null;
   }
 
+  /** Names the entry at which the replica waits for lack of its encryption key, or null. */
+  get lockedBy(): string | null {
+    return this.#lock !== null && this.#lock.sequence > this.#state.sequence ? this.#lock.text : null;
+  }
+
   /** The stream has lacked the last committed entry since that was read, so another entry may have its sequence now. */
   get wasShort(): boolean {
     return this.#wasShort;
@@ -142,6 +148,9 @@ export class Replica {
         this.#followLater();
         if (end !== undefined) this.foundEnd(end, this.committedSequence);
         if (typeof end === 'number') this.#options.onUnconfirmed?.();
+      },
+      locked: (sequence, missingKey) => {
+        if (this.#following === following) this.#locked(sequence, missingKey);
       },
       begun: (last) => {
         if (this.#following !== following) return;
@@ -286,7 +295,7 @@ export class Replica {
         this.#followLater();
       } else if (loaded.kind === 'restored' && loaded.restored.state.sequence + 1 >= first)
         this.#adopt(loaded.restored);
-      else if (loaded.unreadable !== null) this.#await(`snapshot ${loaded.unreadable}`);
+      else if (loaded.unreadable !== null) this.#await(loaded.unreadable);
       else if (loaded.newerFormat !== null) this.#break(loaded.newerFormat);
       else this.#adoptLater(loaded.kind === 'restored' ? loaded.restored.state.sequence : 0);
     });
@@ -337,7 +346,7 @@ export class Replica {
       if (this.#isBroken || !this.#shouldFollow) return;
       const needed = Math.max(covered, this.#state.sequence) + 1;
       if (first === null) this.#followLater();
-      else if (first <= needed) this.#await(`entry ${needed} of the ledger`);
+      else if (first <= needed) this.#await(unreadableText(`entry ${needed} of the ledger`));
       else if (this.#awaited === null)
         this.#break(`the ledger begins at ${first}, and no snapshot covers the entries before it`);
       else {
@@ -349,10 +358,32 @@ export class Replica {
     });
   }
 
-  /** Tries again until the broker can read `what`, or a newer snapshot makes it unnecessary. */
-  #await(what: string): void {
-    if (this.#awaited !== what) this.#options.log.error({}, unreadableText(what));
-    this.#awaited = what;
+  /** This process will never open that entry. Only a snapshot that covers it helps, and only if the ledger goes on with a key that it has. */
+  #locked(sequence: number, missingKey: string): void {
+    this.#following = null;
+    this.#isAdopting = true;
+    const wait = (): void => {
+      const text = unreadableText(`entry ${sequence} of the ledger`, missingKey);
+      this.#lock = { sequence, text };
+      this.#await(text);
+    };
+    readGenesis(this.#options.ledger, (genesis) => {
+      this.#isAdopting = false;
+      if (this.#isBroken || !this.#shouldFollow) return;
+      if (genesis === null) wait();
+      else
+        this.#loadNewest(genesis, (loaded) => {
+          if (loaded.kind === 'restored' && loaded.restored.state.sequence >= sequence)
+            this.#adopt(loaded.restored);
+          else wait();
+        });
+    });
+  }
+
+  /** Tries again until the data can be read, or a newer snapshot makes it unnecessary. */
+  #await(why: string): void {
+    if (this.#awaited !== why) this.#options.log.error({}, why);
+    this.#awaited = why;
     this.#followLater();
   }
 

@@ -7,8 +7,26 @@ import { NewerFormat } from '../../domain/formats/format.ts';
 import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
 import { takeTaskFrom } from '../../domain/fleet/task-rows.ts';
-import type { Clock, Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
-import { Abandoned, answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
+import type {
+  BoundsOutcome,
+  Clock,
+  Ledger,
+  LedgerConnection,
+  Snapshots,
+  StoredSnapshot,
+  Unavailable,
+} from '../../ports.ts';
+import {
+  Abandoned,
+  answerTo,
+  atOnce,
+  attempt,
+  available,
+  paced,
+  run,
+  type Coroutine,
+  type Pausable,
+} from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/codec.ts';
 import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
@@ -16,12 +34,13 @@ import type { FleetState } from '../../domain/base/state.ts';
 import { pagedSnapshotOf, restorePaged, ROWS_PER_STEP } from '../../domain/fleet/snapshot-pages.ts';
 import { encodeLarge, encodeLargeInSteps } from '../../wire/encoding/msgpack.ts';
 import { decodePage, encodePage } from '../../wire/encoding/pages.ts';
+import { decodeEntry } from '../../wire/encoding/entry.ts';
 
 /** The snapshots that were passed over although they may be intact. */
 interface Skipped {
   /** A newer release wrote one. */
   readonly newerFormat: NewerFormat | null;
-  /** The name of one that the broker holds and cannot read. */
+  /** Why one cannot be read: the broker fails to, or this process lacks its key. */
   readonly unreadable: string | null;
 }
 
@@ -37,9 +56,6 @@ interface Wanted {
   readonly log: Log;
   readonly clock: Pick<Clock, 'setTimeout'>;
 }
-
-/** Work that can pause at each `yield`. */
-type Steps<T> = Generator<undefined, T>;
 
 /** No id, name or key is this long. */
 const CHECKED_STRING_BYTES_MAX = 4_096;
@@ -66,27 +82,53 @@ export function loadNewest(
   });
 }
 
-/** Reads the ledger's first sequence over a connection of its own. `done` gets null if there is no answer. */
+/** Reads the ledger's first sequence. `done` gets null if there is no answer. */
 export function readFirst(ledger: Ledger, done: (first: number | null) => void): void {
+  withBounds(ledger, done, (_, { first }, found) => found(first));
+}
+
+/** Reads the genesis in the ledger's last entry. `done` gets null if that cannot be read. */
+export function readGenesis(ledger: Ledger, done: (genesis: string | null) => void): void {
+  withBounds(ledger, done, (connection, { last }, found) =>
+    connection.readSlot(last, (read) =>
+      found(read.kind === 'entry' ? (decodeEntry(read.data)?.genesis ?? null) : null),
+    ),
+  );
+}
+
+/** Uses a connection of its own. */
+function withBounds<T>(
+  ledger: Ledger,
+  done: (found: T | null) => void,
+  read: (
+    connection: LedgerConnection,
+    bounds: Extract<BoundsOutcome, { kind: 'bounds' }>,
+    found: typeof done,
+  ) => void,
+): void {
   ledger.connect((outcome) => {
     if (outcome.kind !== 'opened') {
       done(null);
       return;
     }
-    outcome.connection.readBounds((bounds) => {
-      outcome.connection.close();
-      done(bounds.kind === 'bounds' ? bounds.first : null);
-    });
+    const { connection } = outcome;
+    const end: typeof done = (found) => {
+      connection.close();
+      done(found);
+    };
+    connection.readBounds((bounds) => (bounds.kind === 'bounds' ? read(connection, bounds, end) : end(null)));
   });
 }
 
 function* newestIn(store: Snapshots, wanted: Wanted): Coroutine<Loaded> {
   let newerFormat: NewerFormat | null = null;
   const listed = available(yield* answerTo(store.listSnapshots.bind(store)));
-  let unreadable = listed.unreadable?.[0]?.name ?? null;
+  const [unlisted] = listed.unreadable ?? [];
+  let unreadable = unlisted === undefined ? null : unreadableText(`snapshot ${unlisted.name}`);
   for (const stored of listed.snapshots.toReversed()) {
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
-    if (loaded.kind === 'unreadable') unreadable = stored.name;
+    if (loaded.kind === 'unreadable')
+      unreadable = unreadableText(`snapshot ${stored.name}`, loaded.missingKey);
     if (loaded.kind !== 'snapshot') continue;
     const read = yield* paced(readSteps(loaded.data, stored, wanted.log, false), wanted.clock);
     if (read instanceof NewerFormat) newerFormat ??= read;
@@ -104,7 +146,8 @@ export function* listOf(store: Snapshots): Coroutine<readonly StoredSnapshot[]> 
 /** Null if the snapshot is missing, corrupt or cannot be restored. Throws `Abandoned` if the broker cannot read it. */
 export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Coroutine<Restored | null> {
   const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
-  if (loaded.kind === 'unreadable') throw new Abandoned(unreadableText(`snapshot ${stored.name}`));
+  if (loaded.kind === 'unreadable')
+    throw new Abandoned(unreadableText(`snapshot ${stored.name}`, loaded.missingKey));
   return loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null;
 }
 
@@ -119,7 +162,7 @@ export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restore
 }
 
 /** `restoredFrom`, in steps. */
-export function* checkSteps(data: Uint8Array, stored: Named, log: Log): Steps<Restored | null> {
+export function* checkSteps(data: Uint8Array, stored: Named, log: Log): Pausable<Restored | null> {
   const shortened = withoutLongStrings(data, CHECKED_STRING_BYTES_MAX);
   if (data.length > SLOW_BYTES) yield;
   const read = yield* readSteps(shortened, stored, log, true);
@@ -131,24 +174,12 @@ export function readSnapshot(data: Uint8Array, stored: Named, log: Log): Restore
   return atOnce(readSteps(data, stored, log, false));
 }
 
-/** Lets the process do other work between two steps. */
-export function* paced<T>(steps: Steps<T>, clock: Pick<Clock, 'setTimeout'>): Coroutine<T> {
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    yield (done) => clock.setTimeout(() => done(null), 0);
-  }
-}
-
-function atOnce<T>(steps: Steps<T>): T {
-  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
-}
-
 function* readSteps(
   data: Uint8Array,
   { name, sequence }: Named,
   log: Log,
   isCheck: boolean,
-): Steps<Restored | NewerFormat | null> {
+): Pausable<Restored | NewerFormat | null> {
   try {
     const snapshot = decodeTrusted(data);
     if (data.length > SLOW_BYTES) yield;
@@ -162,7 +193,7 @@ function* readSteps(
   return null;
 }
 
-function* restoreAnyFormat(snapshot: unknown, isCheck: boolean): Steps<Restored> {
+function* restoreAnyFormat(snapshot: unknown, isCheck: boolean): Pausable<Restored> {
   const { pages } = (snapshot ?? {}) as { readonly pages?: readonly Uint8Array[] };
   if (pages !== undefined) return yield* restorePaged(snapshot, decoded(pages), isCheck);
   if (!isFormat1Snapshot(snapshot)) return restore(snapshot, takeTaskFrom);
@@ -176,7 +207,7 @@ function* decoded(pages: readonly Uint8Array[]): Iterable<unknown> {
 }
 
 /** Takes the snapshot in its first step, so the state may change from then on. */
-export function* encodeSteps(state: FleetState, point: { readonly lastHash: string }): Steps<Uint8Array> {
+export function* encodeSteps(state: FleetState, point: { readonly lastHash: string }): Pausable<Uint8Array> {
   const { main, pages: plain } = pagedSnapshotOf(state, point);
   const { kept } = state.bytes;
   const pages: Uint8Array[] = [];

@@ -16,8 +16,8 @@ import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.
 import { decodeEntry, hashOf } from '../../wire/encoding/entry.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
-import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../coroutine.ts';
-import { encodeSteps, listOf, paced } from './snapshot-loader.ts';
+import { answerTo, attempt, available, Abandoned, paced, run, type Coroutine } from '../../coroutine.ts';
+import { encodeSteps, listOf } from './snapshot-loader.ts';
 import { SnapshotSchedule, type SnapshotScheduleOptions } from './snapshot-schedule.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
 
@@ -54,6 +54,8 @@ export class Snapshotter {
   #failures = 0;
   #lastError: string | null = null;
   #notBefore = 0;
+  /** The entry of the latest rewrite that this process knows to be complete. */
+  #rewritten = 0;
   readonly #stored: StoredSnapshots;
   #isClosed = false;
   readonly #schedule: SnapshotSchedule;
@@ -97,7 +99,7 @@ export class Snapshotter {
     this.#vacantPolls = isVacant() ? this.#vacantPolls + 1 : 0;
     const isStuck = this.#vacantPolls >= VACANT_POLLS;
     if (this.#isBusy || this.#isClosed || this.#options.clock.now() < this.#notBefore) return;
-    if (!this.#isUrged && !isStuck && !this.#schedule.isDue()) return;
+    if (!this.#isUrged && !isStuck && this.#dueRewrite === 0 && !this.#schedule.isDue()) return;
     this.#isBusy = true;
     this.#options.ledger.connect((outcome) => {
       if (outcome.kind !== 'opened') {
@@ -125,6 +127,7 @@ export class Snapshotter {
   *#shorten(connection: LedgerConnection, isStuck: boolean): Coroutine<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
+    if (this.#dueRewrite > 0) yield* this.#rewrite(connection, this.#dueRewrite);
     const snapshots = yield* listOf(connection.snapshots);
     this.#noteNewest(snapshots);
     if (!this.#isUrged && !this.#schedule.isDue()) return;
@@ -140,6 +143,34 @@ export class Snapshotter {
       // A purge needs two snapshots. If the ledger is nearly full, take the second one now.
       if (!this.#isUrged || taken >= KEPT) return;
     }
+  }
+
+  /** The entry of a rewrite that this process must see to, or 0. */
+  get #dueRewrite(): number {
+    const { replica, isLeader } = this.#options;
+    const { sequence = 0 } = replica.state.rewrite ?? {};
+    return sequence > this.#rewritten && isLeader() ? sequence : 0;
+  }
+
+  /** Removes every entry and snapshot from before this entry. The purge comes last, so the ledger's start shows that all is done. */
+  *#rewrite(connection: LedgerConnection, sequence: number): Coroutine<void> {
+    const { snapshots: store } = connection;
+    const { first } = available(yield* answerTo(connection.readBounds.bind(connection)));
+    if (first < sequence) {
+      this.#isUrged = true;
+      for (let taken = 0; taken < KEPT; taken += 1)
+        if ((yield* this.#take(connection)) === null) throw new Abandoned();
+      const { snapshots, incomplete = [] } = available(yield* answerTo(store.listSnapshots.bind(store)));
+      const { genesis } = this.#options.replica.state;
+      const { kept, useless } = yield* this.#sort(connection, { genesis, snapshots, held: [] });
+      const older = kept[KEPT - 1];
+      if (older === undefined || older.sequence < sequence)
+        throw new Abandoned('the new snapshots are not listed yet');
+      for (const { name } of [...useless, ...incomplete.filter((each) => each.sequence < sequence)])
+        available(yield* answerTo(store.dropSnapshot.bind(store, name)));
+      yield* this.#purge(connection, older, []);
+    }
+    this.#rewritten = sequence;
   }
 
   /** Whether the ledger is nearly full, which can prevent a term-start. Any process that can then frees space. */
@@ -176,10 +207,11 @@ export class Snapshotter {
     if (!isInTime) throw new Abandoned('the state did not settle');
     if (!isSettled() || this.#isClosed) return null;
     const point = pointOf(replica);
+    const keyId = replica.state.storingKey;
     const mark = this.#schedule.markAt(point.sequence);
     const data = yield* this.#encodeState();
     yield* this.#prove(connection, point);
-    yield* this.#stored.save(connection.snapshots, point, data);
+    yield* this.#stored.save(connection.snapshots, point, { data, keyId });
     log.info({ sequence: point.sequence, bytes: data.length }, 'snapshot saved');
     this.#schedule.note(mark);
     return point.genesis;

@@ -5,8 +5,8 @@
 import type { Restored } from '../../domain/fleet/snapshot.ts';
 import type { Clock, Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
-import { checkSteps, paced } from './snapshot-loader.ts';
-import { answerTo, available, Abandoned, type Coroutine } from '../../coroutine.ts';
+import { checkSteps } from './snapshot-loader.ts';
+import { answerTo, available, Abandoned, paced, type Coroutine } from '../../coroutine.ts';
 import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { oversizedStateText } from '../../domain/capacity/ledger-size.ts';
 
@@ -56,9 +56,13 @@ export class StoredSnapshots {
   }
 
   /** Saves a snapshot, then checks that it reads back unchanged and can be restored. Drops it otherwise. */
-  *save(store: Snapshots, point: Point, data: Uint8Array): Coroutine<void> {
+  *save(
+    store: Snapshots,
+    point: Point,
+    { data, keyId }: { readonly data: Uint8Array; readonly keyId: string },
+  ): Coroutine<void> {
     const { sequence } = point;
-    const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data })));
+    const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data, keyId })));
     this.isStateOversized = saved.kind === 'tooLarge';
     if (saved.kind === 'tooLarge') throw new Abandoned(oversizedStateText(data.length, saved.bytesMax));
     const { name } = saved;
@@ -80,6 +84,7 @@ export class StoredSnapshots {
    * - A corrupt one is useless, and so is one older than two valid ones.
    * - One of an unknown version, or that the broker cannot read, is kept until two valid ones are newer: it may still be of use.
    * - One of another ledger is always kept: it may be all that remains of that ledger, and proves that it existed.
+   * - So is one whose encryption key this process lacks, since it may be such a snapshot.
    * - Those in `held` are kept for historical reads. They are not read back, and no purge relies on them.
    */
   *sort(
@@ -126,6 +131,7 @@ export class StoredSnapshots {
     let point = this.#good.get(stored.name);
     if (point === undefined) {
       const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
+      if (loaded.kind === 'unreadable' && loaded.missingKey !== undefined) return 'foreign';
       if (loaded.kind !== 'snapshot') return loaded.kind === 'corrupt' ? 'useless' : 'unknown';
       const restored = yield* this.#check(loaded.data, stored);
       if (restored === null) return 'unknown';

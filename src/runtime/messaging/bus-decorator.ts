@@ -1,6 +1,7 @@
 /** A Bus that forwards everything to another. Subclasses override what they change. */
 import type {
   Bus,
+  BusSealing,
   BusStatus,
   Incoming,
   Outgoing,
@@ -32,6 +33,10 @@ export abstract class BusDecorator implements Bus {
 
   get payloadBytesMax(): number {
     return this.#inner.payloadBytesMax;
+  }
+
+  get sealing(): BusSealing | undefined {
+    return this.#inner.sealing;
   }
 
   get isCongested(): boolean {

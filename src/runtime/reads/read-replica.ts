@@ -189,7 +189,7 @@ export class ReadReplica {
     if (!bus.isOnline) return 'the connection to NATS is down; this is the last known state';
     if (this.#brokenBy !== null) return `the ledger cannot be followed: ${this.#brokenBy.message}`;
     if (this.#successor !== null) return `${STARTING_OVER}; this is the last known state`;
-    const fault = this.#replica.shortage ?? ledger.trouble;
+    const fault = this.#replica.shortage ?? this.#replica.lockedBy ?? ledger.trouble;
     return fault === null ? null : `the ledger cannot be followed: ${fault}`;
   }
 

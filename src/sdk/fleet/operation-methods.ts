@@ -21,6 +21,9 @@ type WithoutMethod =
   /** Offered as `limit` and `schedule` with null. */
   | 'removeLimit'
   | 'unschedule'
+  /** `conclave encryption` uses them, and adds what it finds in the streams. */
+  | 'encryption'
+  | 'rewrite'
   /** It cannot be undone, so only the command offers it. */
   | 'acceptLoss';
 

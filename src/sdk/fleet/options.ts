@@ -37,8 +37,9 @@ import type { CarriedInput } from '../../domain/base/carried.ts';
 import type { AroundHook, LogHook } from '../hooks/types.ts';
 import { profileOf, registryIn } from '../definition/registry.ts';
 import type { TaskHandler } from '../definition/binding.ts';
+import type { EncryptionOptions } from '../options/encryption-keys.ts';
 
-export interface ConnectOptions extends NatsAuth, BroughtConnections {
+export interface ConnectOptions extends NatsAuth, BroughtConnections, EncryptionOptions {
   /**
    * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. Credentials in an address (`nats://user:secret@host`) are used if
    * no others are given.
@@ -184,6 +185,8 @@ const address = {
   fleet: true,
   timeoutMs: duration,
   jetstreamDomain: true,
+  encryptionKeys: true,
+  encryptionKeysFile: true,
   fsync: true,
   fsyncSource: true,
   settings: true,

@@ -60,7 +60,11 @@ export class LazyBus implements Bus {
   }
 
   /** Null until the connection is open. */
-  get opened(): NatsPorts['bus'] | null {
+  get ports(): NatsPorts | null {
+    return this.#ports;
+  }
+
+  get opened(): Bus | null {
     return this.#ports?.bus ?? null;
   }
 

@@ -7,6 +7,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed, PAGE_ITEMS_MAX } from '../views/views.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ID_PATTERN, isPersonName, nameProblem, nameRules, TYPE_PATTERN } from '../../lib/parse/name.ts';
+import { KEY_ID_PATTERN } from '../../domain/base/key-ids.ts';
 
 /** The name of a fleet or an agent. */
 export const Name = Type.String({ pattern: ID_PATTERN, description: nameRules.id.allowed });
@@ -80,3 +81,6 @@ export const TermStarts = Type.Array(
   Type.Object({ term: Count, sequence: Count, startedAt: Type.Number() }),
   { maxItems: 1_000 },
 );
+
+/** The id of an encryption key, or `unsealed`. */
+export const KeyId = Type.String({ pattern: KEY_ID_PATTERN });

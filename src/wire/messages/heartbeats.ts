@@ -18,6 +18,7 @@ import {
   Count,
   Elapsed,
   Id,
+  KeyId,
   Ms,
   Names,
   ofAttempt,
@@ -29,6 +30,7 @@ import {
 } from './fields.ts';
 import { SourceReadingSchema } from './source-work.ts';
 import { SettingValuesSchema } from './settings.ts';
+import { KEYS_MAX } from '../../domain/base/key-ids.ts';
 
 /** Maximum length of a progress note. */
 export const NOTE_LENGTH_MAX = 255;
@@ -112,6 +114,8 @@ export const HeartbeatSchema = Type.Object({
   term: Type.Optional(Type.Integer({ minimum: 0, default: heartbeatDefaults.term })),
   /** The highest ledger format that the agent can read and allows. Only that of an electable agent counts. */
   format: Type.Optional(Type.Integer({ minimum: FORMAT_UNKNOWN, default: heartbeatDefaults.format })),
+  /** The ids in its list of encryption keys, in order. Default: only `unsealed`. */
+  keyIds: Type.Optional(Type.Array(KeyId, { minItems: 1, maxItems: KEYS_MAX })),
   /** What it can receive beyond plain tasks and votes: see `agent-features.ts`. Unknown features are ignored. Default: none. */
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
   /** The proposals for which its vote function is running. The leader names those that are closed in `closedVotes`. */

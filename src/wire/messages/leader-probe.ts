@@ -10,3 +10,10 @@ export const leaderProbe = {
   data: new TextEncoder().encode('probe'),
   headers: { [LEADER_PROBE_HEADER]: 'leader', 'Content-Type': 'application/json' },
 } as const;
+
+/** Matches the subjects on which the leader may be probed. Standbys act on a `trigger` whatever its body is, so that is not among them. */
+export function leaderSubjectsOf(fleet: string): RegExp {
+  return new RegExp(
+    `^conclave\\.${fleet}\\.(?:api\\.(?!trigger$)|person\\.|agent\\.(?:join|report|ballot)\\.)`,
+  );
+}

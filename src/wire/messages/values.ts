@@ -4,7 +4,8 @@
  */
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
-import { Count, Id } from './fields.ts';
+import { Count, Id, KeyId } from './fields.ts';
+import { KEYS_MAX } from '../../domain/base/key-ids.ts';
 
 /** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request repeats it with uploads if it is too large. */
 export const VALUE_HEADER = 'Conclave-Value';
@@ -85,6 +86,8 @@ export const AcceptLossSchema = Closed({
   lostValues: Type.Literal(true),
   scan: Type.Optional(UploadId),
   dryRun: Type.Optional(Type.Boolean()),
+  /** With `scan`: the records that these encryption keys have sealed are given up too. */
+  lostKeys: Type.Optional(Type.Array(KeyId, { maxItems: KEYS_MAX })),
 });
 export type AcceptLossMessage = Static<typeof AcceptLossSchema>;
 

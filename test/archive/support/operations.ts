@@ -208,7 +208,7 @@ const command = {
   others: words(`
     replay up open agent serve mcp token failures types type storage schedule unschedule schedules run-schedule statecharts propose vote
     proposals proposal status watch agents limit limits settings elect pause drain retire resume remove check accept-loss events fleets backup
-    restore doctor try-agent verify decode schema graph init config completion source migrate`),
+    restore doctor try-agent verify decode schema graph init config completion source migrate encryption`),
 };
 
 const byName = (name, of = type) => `task_type=${of}&name=${name}`;

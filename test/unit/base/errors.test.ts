@@ -27,7 +27,14 @@ describe('every code', () => {
 
   it('is retryable exactly if it asks the caller to try again', () => {
     const retryable = codes.filter((code) => errorKinds[code].isRetryable);
-    expect(retryable.sort()).toEqual(['HOLDER_SILENT', 'LIMIT_REACHED', 'NO_LEADER', 'NO_NATS', 'TIMEOUT']);
+    expect(retryable.sort()).toEqual([
+      'HOLDER_SILENT',
+      'LIMIT_REACHED',
+      'NO_KEY',
+      'NO_LEADER',
+      'NO_NATS',
+      'TIMEOUT',
+    ]);
   });
 
   it.each([

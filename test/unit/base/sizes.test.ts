@@ -30,6 +30,9 @@ import { digestOf } from '../../../src/wire/encoding/digest.ts';
 import { encodeEntry } from '../../../src/wire/encoding/entry.ts';
 import { Harness, life, proposalOf } from '../support/harness.ts';
 import { answerRow } from '../../../src/domain/answers/answers-model.ts';
+import { Keyring, newKey } from '../../../src/sealing/keys.ts';
+import { sealMessage } from '../../../src/sealing/messages.ts';
+import { sealStored } from '../../../src/sealing/stored.ts';
 
 const text = (unit: string, minLength: number, maxLength: number) =>
   fc.string({ unit: fc.constantFrom(...Array.from(unit)), minLength, maxLength, size: 'max' });
@@ -430,6 +433,16 @@ describe('a message', () => {
       buffer.skip(count);
       buffer.add(piece, { first: count, last: count, isWithdrawn: true });
       return utf8(buffer.page(0, 0).json) - piece.bytes;
+    },
+    sealing: ({ name }) => {
+      const [key, data] = [new Keyring(newKey()).first!, new Uint8Array(0)];
+      const headers = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`Header-${i}`, 'x']));
+      const inNats = utf8(`NATS/1.0\r\n${Object.keys(headers).join(': x\r\n')}: x\r\n\r\n`);
+      const { frame } = sealMessage(key, name, { subject: name, data, headers });
+      return Math.max(
+        frame.length - inNats,
+        sealStored(key, { fleet: name, kind: 'entry', place: 1 }, []).length,
+      );
     },
     toolItem: ({ count }) => jsonBytes({ kind: 'value', attempt: count, data: { untrusted: '' } }),
     toolPart: ({ count }) => jsonBytes({ text: { untrusted: '' }, bytes: count, next_offset: count }),

@@ -19,6 +19,7 @@ import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
 import type { StreamCapacity } from '../../../domain/values/stream-capacity.ts';
+import { brokerLimitOf } from '../../messaging/sealing.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -88,7 +89,7 @@ const FAULT_CHARS_MAX = 512;
 
 export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
-  const { serverId, serverName } = source.bus;
+  const { serverId, serverName, sealing } = source.bus;
   const { electable, priority, maxSilenceMs, hasDefaultSlots } = profile();
   const { isStandby, lacksDirectory, ledgerAt, fault } = standing();
   const appends = source.appends();
@@ -127,7 +128,8 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ),
     running: now.running,
     reportsPending: now.reportsPending,
-    maxPayload: source.bus.payloadBytesMax,
+    maxPayload: brokerLimitOf(source.bus),
+    ...(sealing && { keyIds: [...sealing.keyIds] }),
     ...(electable && source.hasWhileLeading === true && { hasLeaderWork: true }),
     ...(lacksDirectory === true && { lacksDirectory }),
     ...(maxSilenceMs === undefined ? {} : { maxSilenceMs }),

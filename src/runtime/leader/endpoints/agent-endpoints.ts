@@ -6,6 +6,7 @@ import { accepted } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
 import {
   FAILURE_HOOKS_HEADER,
+  KEY_IDS_HEADER,
   MAX_PAYLOAD_HEADER,
   MAX_SILENCE_HEADER,
   SETTINGS_HEADER,
@@ -26,7 +27,7 @@ import {
   type ProbedHolder,
 } from '../../../domain/members/decide-members.ts';
 import { isAllowedSilence } from '../../../domain/members/failure-detector.ts';
-import { invalid, problem } from '../../../domain/base/errors.ts';
+import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 import type { AgentId, Incarnation } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../../../domain/base/value-bytes.ts';
@@ -61,6 +62,8 @@ import { ballot } from './ballot-endpoint.ts';
 import { defaultPools } from '../../../domain/types/default-pools.ts';
 import type { SettingValues } from '../../../domain/settings/settings-model.ts';
 import { fleetPartOf, storedValuesOf } from '../../../domain/settings/stored-settings.ts';
+import { brokerLimitOf, ownKeyOf } from '../../messaging/sealing.ts';
+import { NO_KEYS } from '../../../domain/base/key-ids.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
@@ -167,6 +170,11 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
   };
   switch (body.kind) {
     case 'join': {
+      const unfit = lackOfKey(leader, message);
+      if (unfit !== null) {
+        leader.requestQueue.refuse(message, unfit);
+        break;
+      }
       if (!handlesHooks(body.profile, failureHooks)) {
         leader.requestQueue.reject(message, unhandledHook);
         break;
@@ -212,6 +220,13 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
   }
 }
 
+/** An agent that can open neither directives nor assignments would only take work and lose it. */
+function lackOfKey({ options }: Leader, { headers }: Incoming): Problem | null {
+  const ownKey = ownKeyOf(options.bus);
+  if ((headers[KEY_IDS_HEADER]?.split(',') ?? NO_KEYS).includes(ownKey)) return null;
+  return problem('NO_KEY', `this agent lacks ${ownKey} in its encryptionKeys, which the leader puts first`);
+}
+
 /** Null if it has answered the join: with a refusal, or with a request for the announcements that the fleet lacks. */
 function announcedIn(
   { state, requestQueue, options }: Leader,
@@ -235,7 +250,7 @@ function announcedIn(
 
 /** An agent that cannot follow the ledger is about to become unelectable, and so gives the fleet none. */
 function settingsIn({ options }: Leader, { headers }: Incoming): SettingValues | undefined {
-  const needed = payloadToFollow(options.settings, options.bus.payloadBytesMax);
+  const needed = payloadToFollow(options.settings, brokerLimitOf(options.bus));
   if (Number(headers[MAX_PAYLOAD_HEADER]) < needed) return undefined;
   const header = headers[SETTINGS_HEADER];
   return header === undefined ? undefined : fleetPartOf(Object.fromEntries(new URLSearchParams(header)));

@@ -76,6 +76,7 @@ import { runningStepsOf } from '../../heartbeats/progress.ts';
 import { archivedRunsView } from '../../reads/archive/remote-archive.ts';
 import { listArchive } from './archive-list.ts';
 import { decideRemoveType } from '../../../domain/types/decide-types.ts';
+import { encryptionView, rewrite } from './encryption-requests.ts';
 import { resetSetting } from './setting-requests.ts';
 import { operationHeader } from '../../../wire/subjects.ts';
 import { migrate } from './migration.ts';
@@ -189,6 +190,8 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   removeSource,
   settings: list(({ queries }) => queries.settings()),
   resetSetting,
+  encryption: list(encryptionView),
+  rewrite,
   acceptLoss: (leader, body, message) => leader.values.losses.answer(body, message),
 };
 

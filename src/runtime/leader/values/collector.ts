@@ -36,6 +36,7 @@ import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
 import type { DropNotice } from './drop-notice.ts';
 import type { Uploads } from './uploads.ts';
+import { valuesToRewrite } from '../../../domain/encryption/encryption-feature.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 32;
@@ -151,7 +152,7 @@ export class Collector {
       sizes,
       churn,
       recordBytes,
-      erase: valuesToErase(state),
+      erase: Math.max(valuesToErase(state), valuesToRewrite(state)),
     });
     if (plan === null) return false;
     const moves: Moves = { records: [], parts: [], archive: [], isComplete: false };

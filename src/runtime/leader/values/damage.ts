@@ -18,6 +18,8 @@ import { Timeout } from '../../messaging/timeout.ts';
 import { needsInPacks, partIn, type Flaw } from '../../values/records.ts';
 import type { LeaderOptions } from '../options.ts';
 import type { Phase } from '../requests/request-queue.ts';
+import { lockedText } from '../../../domain/base/key-ids.ts';
+import { present } from '../../../lib/assert.ts';
 
 interface WatchingLeader {
   readonly options: Pick<LeaderOptions, 'clock'>;
@@ -39,6 +41,8 @@ interface Flawed {
   /** Monotonic time. */
   readonly since: number;
   flaw: Flaw;
+  /** The message is not damaged: this process lacks its encryption key. */
+  missingKey?: string;
   /** The parts that were asked for in vain. While the message is missing, all others are unreadable too. */
   parts: Reference[];
   /** All that was live in the message. Null until it has been looked up. */
@@ -48,7 +52,9 @@ interface Flawed {
 export interface DamageReport {
   /** The message that has been unreadable for longest. */
   readonly sequence: number;
-  readonly flaw: Flaw;
+  /** A phrase that follows `message 7`. */
+  readonly flaw: string;
+  readonly missingKey: string | undefined;
   readonly messages: number;
   /** Empty in the first second, while they are yet to be looked up. */
   readonly holders: readonly string[];
@@ -91,6 +97,12 @@ export class Damage {
     if (!this.#isWatching) this.#watch();
   }
 
+  /** No part of the message can be read by this process. */
+  noteLocked(sequence: number, missingKey: string): void {
+    this.note(sequence, 'is missing');
+    present(this.#flawed.get(sequence), 'a flawed message').missingKey = missingKey;
+  }
+
   /** Whether the record is known to be unreadable. */
   has(part: Reference): boolean {
     const flawed = this.#flawed.get(part.sequence);
@@ -103,7 +115,7 @@ export class Damage {
     for (const part of partsToRun(this.#leader.state, task)) {
       const flawed = this.#flawed.get(part.sequence);
       if (flawed !== undefined && affects(flawed, part))
-        return `message ${part.sequence} of the value stream ${flawed.flaw}`;
+        return `message ${part.sequence} of the value stream ${flawText(flawed)}`;
     }
     return null;
   }
@@ -119,7 +131,8 @@ export class Damage {
       holdersOf(this.#leader.state, needs),
       needs.some((need) => 'block' in need),
     ];
-    return { sequence: oldest.sequence, flaw: oldest.flaw, messages: lasting.length, holders, hasBlocks };
+    const { sequence, missingKey } = oldest;
+    return { sequence, flaw: flawText(oldest), missingKey, messages: lasting.length, holders, hasBlocks };
   }
 
   /** Call when a loss has been accepted. The tasks then fail, or meet what is still unreadable again. */
@@ -157,7 +170,7 @@ export class Damage {
     }
     let failed = 0;
     for (const flawed of [...this.#flawed.values()]) {
-      if (!(yield* this.#reread(flawed))) failed += 1;
+      if (flawed.missingKey === undefined && !(yield* this.#reread(flawed))) failed += 1;
       if (failed === FAILED_READS_MAX) return;
     }
   }
@@ -189,8 +202,12 @@ export class Damage {
   }
 }
 
-function affects({ flaw, parts }: Flawed, part: Reference): boolean {
-  return flaw === 'is missing' || parts.some((each) => isSamePart(each, part));
+function flawText({ flaw, missingKey }: Flawed): string {
+  return missingKey === undefined ? flaw : lockedText(missingKey);
+}
+
+function affects({ flaw, missingKey, parts }: Flawed, part: Reference): boolean {
+  return missingKey !== undefined || flaw === 'is missing' || parts.some((each) => isSamePart(each, part));
 }
 
 function affectedNeeds(flawed: Flawed): Need[] {

@@ -35,12 +35,20 @@ export class LossSurvey {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #isWanted: () => boolean;
+  /** The encryption keys whose messages count as unreadable. Any other missing key ends the survey. */
+  readonly #lostKeys: readonly string[];
   /** The messages that the latest read did not return. */
   readonly #missing = new Set<number>();
   /** The oldest live message that the server has returned. */
   #oldestRead = Infinity;
 
-  constructor(leader: ValuesLeader, keeper: StreamKeeper, isWanted: () => boolean) {
+  constructor(
+    leader: ValuesLeader,
+    keeper: StreamKeeper,
+    isWanted: () => boolean,
+    lostKeys: readonly string[] = [],
+  ) {
+    this.#lostKeys = lostKeys;
     this.#leader = leader;
     this.#keeper = keeper;
     this.#isWanted = isWanted;
@@ -176,7 +184,8 @@ export class LossSurvey {
       if (!this.#isWanted()) throw new Abandoned('nobody waits for the answer');
       const read = yield* attempt(this.#keeper.storedMessage(sequence));
       if (read === null || read instanceof Uint8Array) return read;
-      if (tries === TRIES) throw new Abandoned(read.reason);
+      if (read.missingKey !== undefined && this.#lostKeys.includes(read.missingKey)) return new Uint8Array(0);
+      if (tries === TRIES || read.missingKey !== undefined) throw new Abandoned(read.reason);
       yield* this.#keeper.pause(TRY_PAUSE_MS);
     }
   }

@@ -14,7 +14,7 @@ import {
 } from '../../../domain/base/work-problems.ts';
 import { misconfiguredStreams, type StreamFault } from '../../../domain/health/durability.ts';
 import { leaderCauses, type LeaderCause } from '../../reads/findings/table.ts';
-import type { Clock } from '../../../ports.ts';
+import type { Bus, Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
 import type { Placement } from '../../../domain/placement/placement.ts';
@@ -51,9 +51,11 @@ import type { UnfinishedKind } from '../../../domain/base/decision.ts';
 import { unfinishedKinds, UnfinishedWork } from './unfinished-work.ts';
 import { stalledDaemons } from './stalled-daemons.ts';
 import { DroppedFailures } from '../../../domain/retention/dropped-failures.ts';
+import { unsealedRequests } from './unsealed-requests.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
+  readonly bus?: Pick<Bus, 'sealing'>;
   readonly ledgerNow: () => number;
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
@@ -170,6 +172,7 @@ export class WorkHealth {
       value_stream_too_small: stream?.tooSmall ?? null,
       misconfigured_streams: misconfiguredStreams(inspected?.streamFaults ?? []),
       missing_replicas: inspected?.missingReplicas.finding ?? null,
+      unsealed_requests: unsealedRequests(this.#options.bus?.sealing, clock.now()),
     };
     const problems = leaderCauses
       .flatMap((cause) => problemOf(cause, findings[cause]) ?? [])

@@ -144,6 +144,7 @@ export const findingTable = {
   value_stream_too_small: { ...byLeader, page: null },
   misconfigured_streams: { ...byLeader, page: null },
   missing_replicas: { ...byLeader, page: null },
+  unsealed_requests: { ...byLeader, page: null },
   unknown_problem: { severity: 'degraded', page: null, advice: null, find: problemsOfLaterRelease },
   dead_agents: {
     severity: 'degraded',

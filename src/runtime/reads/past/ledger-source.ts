@@ -76,6 +76,7 @@ export class LedgerSource implements PastSource {
     const store = (await this.#open())?.snapshots;
     if (store === undefined) return null;
     const loaded = await answerOf(store.loadSnapshot.bind(store, name));
+    if (loaded.kind === 'unreadable') requireKey(`snapshot ${name}`, loaded);
     if (loaded.kind === 'unreadable') this.unreadableSnapshot = name;
     if (loaded.kind !== 'unavailable') return loaded.kind === 'snapshot' ? loaded.data : null;
     throw new ConclaveError('NO_NATS', `a snapshot cannot be read: ${loaded.reason}`);
@@ -94,13 +95,13 @@ export class LedgerSource implements PastSource {
       run(attempt(inspectValues(stream, state, isThorough, latest)), resolve);
     });
     if ('problems' in report) return report;
-    throw new ConclaveError('NO_NATS', `the value stream cannot be read: ${report.reason}`);
+    throw new ConclaveError(codeOf(report), `the value stream cannot be read: ${report.reason}`);
   }
 
   async message(id: string, sequence: number): Promise<Uint8Array | null> {
     const stream = (await this.#open())?.values;
     const read = stream && (await answerOf<ValueReadOutcome>((done) => stream.read({ id, sequence }, done)));
-    if (read?.kind === 'unavailable') throw new ConclaveError('NO_NATS', read.reason);
+    if (read?.kind === 'unavailable') throw new ConclaveError(codeOf(read), read.reason);
     // A view into a network buffer would be cloned whole for the worker.
     return read?.kind === 'message' ? new Uint8Array(read.data) : null;
   }
@@ -110,6 +111,7 @@ export class LedgerSource implements PastSource {
     const read = connection && (await answerOf(connection.readSlot.bind(connection, sequence)));
     if (read?.kind === 'entry') return read.data;
     if (read?.kind === 'compacted') return null;
+    if (read?.kind === 'unavailable') requireKey(`entry ${sequence} of the ledger`, read);
     if (read?.kind === 'unavailable' && read.isUnreadable)
       throw new Unreadable(`entry ${sequence} of the ledger`);
     const why = read?.kind === 'unavailable' ? `: ${read.reason}` : '';
@@ -146,6 +148,8 @@ export class LedgerSource implements PastSource {
           following.close();
           resolve();
         },
+        locked: (sequence, missingKey) =>
+          reject(new Unreadable(`entry ${sequence} of the ledger`, missingKey)),
         stopped: (reason) => {
           reject(new ConclaveError('NO_NATS', `reading the ledger stopped: ${reason}`));
         },
@@ -217,6 +221,14 @@ export class LedgerSource implements PastSource {
       throw error;
     }
   }
+}
+
+function requireKey(what: string, { missingKey }: Pick<Unavailable, 'missingKey'>): void {
+  if (missingKey !== undefined) throw new Unreadable(what, missingKey);
+}
+
+function codeOf({ missingKey }: Unavailable): 'NO_NATS' | 'NO_KEY' {
+  return missingKey === undefined ? 'NO_NATS' : 'NO_KEY';
 }
 
 /** The number of entries in the next batch. */

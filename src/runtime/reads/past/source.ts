@@ -58,10 +58,10 @@ export function segmentsFrom(source: Pick<PastSource, 'message'>, onFlaw: FlawHa
   }, onFlaw);
 }
 
-/** The broker holds an entry or a snapshot, and cannot read it. */
+/** The broker holds an entry or a snapshot, and cannot read it, or this process lacks its key. */
 export class Unreadable extends ConclaveError {
-  constructor(what: string) {
-    super('NO_NATS', unreadableText(what));
+  constructor(what: string, missingKey?: string) {
+    super(missingKey === undefined ? 'NO_NATS' : 'NO_KEY', unreadableText(what, missingKey));
   }
 }
 
