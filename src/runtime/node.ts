@@ -14,6 +14,7 @@ import { Inspector } from './messaging/inspector.ts';
 import { DirectiveWatch } from './heartbeats/directive-watch.ts';
 import { Rejections } from './messaging/rejections.ts';
 import { Roster } from './heartbeats/roster.ts';
+import { AttemptCounts } from './agent/attempts/attempt-counts.ts';
 import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/membership/heartbeat.ts';
 import { belowFloor } from './agent/membership/format-floor.ts';
@@ -58,7 +59,7 @@ export class FleetNode {
   #shared: Shared;
   readonly #bus: Subscription;
   readonly #impairment: Subscription;
-  readonly #ended = { completed: 0, failed: 0 };
+  readonly #counts = new AttemptCounts();
   /** Opened on the first join. */
   #discovery: Subscription | null = null;
   #profile: OwnProfile;
@@ -305,7 +306,7 @@ export class FleetNode {
       condition: this.condition,
       standing: () => this.#standing(),
       ledgerAt: () => this.#ledgerAt(),
-      ended: this.#ended,
+      counts: this.#counts,
       appends: () => this.elector?.leader?.committer.appendTimes.figures() ?? null,
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
       failingAgents: () => this.elector?.leader?.queries.failingAgents() ?? [],
@@ -350,7 +351,7 @@ export class FleetNode {
           isElectable: this.elector !== null,
           term: () => this.term,
           worker: this.worker,
-          ended: this.#ended,
+          counts: this.#counts,
         });
         onJoined?.();
         this.#leaderWork?.update();

@@ -27,7 +27,7 @@ beforeAll(async () => {
   const shared = { servers: server().url, handleSignals: false, log: silentLog };
   const tasks = {
     echo: ({ payload }: { payload: unknown }) => payload,
-    fail: () => {
+    'shop.fail': () => {
       throw new Error('no');
     },
   };
@@ -90,7 +90,7 @@ test('each agent is an instance of its fleet, found by its id', async () => {
 
 test('an agent replies with its last heartbeat and its work statistics', async () => {
   await (await fleet.submit({ type: 'echo' })).result();
-  await (await fleet.submit({ type: 'fail', maxRetries: 0 })).outcome();
+  await (await fleet.submit({ type: 'shop.fail', maxRetries: 0 })).outcome();
   let asked = 0;
   const beat = async (): Promise<Heartbeat> => {
     asked += 1;
@@ -99,7 +99,12 @@ test('an agent replies with its last heartbeat and its work statistics', async (
   // The last heartbeat may be from the time of a task.
   await expect.poll(beat).toMatchObject({ intervalMs: 1_000, electable: false, running: [] });
   const [stats]: ServiceStats[] = await all(askingOne().stats('conclave-agent-default', 'cas'));
-  const [status] = stats?.endpoints ?? [];
+  const [status, ...types] = stats?.endpoints ?? [];
+  expect(types).toMatchObject([
+    { name: 'echo', num_requests: 1, num_errors: 0, last_error: '' },
+    { name: 'shop_fail', data: { type: 'shop.fail' }, num_requests: 1, num_errors: 1, last_error: 'Error' },
+  ]);
+  expect(types[0]?.processing_time).toBeGreaterThan(0);
   expect(status).toMatchObject({ num_requests: asked, num_errors: 0 });
   expect(status?.data).toMatchObject({ role: 'worker', term: 1, running: 0, completed: 1, failed: 1 });
   expect(JSON.stringify(status?.data).length).toBeLessThan(1_024);

@@ -1,6 +1,6 @@
 /**
  * Makes an agent visible to `nats micro`. Each agent is an instance of the service `conclave-agent-<fleet>`, whose endpoint
- * replies with the latest heartbeat. This is for operators only; the fleet works without it.
+ * replies with the latest heartbeat. Its statistics also count the attempts of each type. This is for operators only; the fleet works without it.
  */
 import type { Subscription } from '../../ports.ts';
 import { contentTypes } from '../../wire/encoding/codec.ts';
@@ -11,7 +11,7 @@ import type { Standing } from './membership/heartbeat.ts';
 import type { Worker } from './worker.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 
-export interface DiscoveryOptions extends AgentDependencies, Pick<WorkOptions, 'standing' | 'ended'> {
+export interface DiscoveryOptions extends AgentDependencies, Pick<WorkOptions, 'standing' | 'counts'> {
   /** Package version. */
   readonly version: string;
   readonly isElectable: boolean;
@@ -25,7 +25,7 @@ const PROTOCOL = '1';
 const json = { 'Content-Type': contentTypes.json };
 
 export function openDiscovery(options: DiscoveryOptions): Subscription {
-  const { subjects, rejections, id, incarnation, version, standing, term, worker, ended } = options;
+  const { subjects, rejections, id, incarnation, version, standing, term, worker, counts } = options;
   const { fleet } = subjects;
   return openMicroService(options, {
     name: subjects.services.agents,
@@ -43,11 +43,12 @@ export function openDiscovery(options: DiscoveryOptions): Subscription {
         },
       },
     ],
+    work: { subject: subjects.inbox(id), counts: counts.byType },
     figures: () => ({
       role: roleOf(standing()),
       term: term(),
       running: worker.attempts.count,
-      ...ended,
+      ...counts.ended,
       refused: rejections.total,
     }),
   });

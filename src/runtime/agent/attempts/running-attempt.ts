@@ -1,5 +1,6 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
 import { attemptKey } from '../../../domain/base/state.ts';
+import type { RequestCounts } from '../../messaging/micro-service.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Cancellation, WorkflowInput } from '../../../wire/messages/workflows.ts';
@@ -37,6 +38,8 @@ export interface RunningAttempt {
   batch: Batch | null;
   /** The handler has been called. */
   hasBegun?: boolean;
+  /** Those of its handler's type, once that has been called. */
+  counts: RequestCounts | undefined;
   /** The leader has aborted it, so readers get none of its further output. */
   isRevoked?: true;
   /** It has `durable` only to commit tags, so its task is still a plain one. */
@@ -67,6 +70,7 @@ export function runningAttemptOf(
     assignment,
     abort: null,
     progress: null,
+    counts: undefined,
     startedAt: received.startedAt,
     startedOnLedgerClock: received.startedOnLedgerClock,
     sentAt: received.sentAt,
