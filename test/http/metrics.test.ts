@@ -211,3 +211,22 @@ test('a parallel machine has one series for each state', async () => {
     'conclave_state_runs{state="charger/work"}': 2,
   });
 });
+
+test('the demand of a type counts its running tasks beside the ready ones, and none that a pause holds', async () => {
+  const fleet = 'metrics_demand';
+  const { promise, resolve } = Promise.withResolvers();
+  const agent = await join({ fleet, id: 'a', slots: 2, tasks: { render: () => promise } });
+  const tasks = await agent.fleet.submitMany(Array.from({ length: 5 }, () => ({ type: 'render' })));
+  const { metrics } = await serve(fleet);
+  const gauges = async () => {
+    const samples = samplesOf(await metrics.text());
+    return ['ready', 'demand'].map((name) => samples.get(`conclave_type_${name}_tasks{type="render"}`));
+  };
+  await expect.poll(gauges).toEqual([3, 5]);
+  await agent.fleet.pause('type:render');
+  await expect.poll(gauges).toEqual([0, 2]);
+  resolve(null);
+  await agent.fleet.resume('type:render');
+  await Promise.all(tasks.map((task) => task.result()));
+  await expect.poll(gauges).toEqual([0, 0]);
+});

@@ -199,6 +199,11 @@ export const metricList = {
     'type',
   ),
   conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
+  conclave_type_demand_tasks: gauge(
+    'fleet',
+    'Ready tasks plus those that agents are running, to scale by; types beyond the busiest 100 count as other',
+    'type',
+  ),
   conclave_step_seconds: histogram(
     'fleet',
     'Time until a step had its result, with its own retries; numbers in names are folded, and beyond 40 steps of a type or 200 in all, the rest count as other',

@@ -276,10 +276,12 @@ function fillSources(fleet: Meter, { sources = [] }: StatusView): void {
   set('conclave_source_lag_messages', ({ lag }) => lag);
 }
 
-/** The types with the most ready tasks keep their series, because an autoscaler reads them. */
+/** The types with the most tasks keep their series, because an autoscaler reads them. */
 function fillReady(fleet: Meter, { queries }: FigureSources['readReplica']): void {
   const ready = queries.readyTasks().sort((a, b) => b.count - a.count);
   fleet.set('conclave_type_ready_tasks', 'type', bounded(ready.map(({ type, count }) => [type, count])));
+  const demand = ready.map(({ type, count, running }) => [type, count + running] as const);
+  fleet.set('conclave_type_demand_tasks', 'type', bounded(demand.sort((a, b) => b[1] - a[1])));
   const oldestMs = ready.reduce((longest, each) => Math.max(longest, each.oldestMs), 0);
   fleet.setOne('conclave_task_oldest_ready_seconds', oldestMs / 1_000);
 }

@@ -10,6 +10,8 @@ import type { Catalog } from '../indexes/catalog.ts';
 export interface ReadyTasks {
   readonly type: string;
   readonly count: number;
+  /** The tasks of the type that agents have now. */
+  readonly running: number;
   /** How long the oldest of them has waited, or 0. */
   readonly oldestMs: number;
 }
@@ -27,14 +29,20 @@ interface LimitCapacity {
  */
 export function readyTasks(catalog: Catalog, now: number): ReadyTasks[] {
   const { state } = catalog;
-  const running = state.limits.size + state.pauses.size === 0 ? null : new RunningCounts(state);
-  return Array.from(catalog.types, ([type, { pending }]) => {
-    if (pending === 0) return { type, count: 0, oldestMs: 0 };
+  const counts = state.limits.size + state.pauses.size === 0 ? null : new RunningCounts(state);
+  return Array.from(catalog.types, ([type, { pending, assigned, running: started, cancelling }]) => {
+    const running = assigned + started + cancelling;
+    if (pending === 0) return { type, count: 0, running, oldestMs: 0 };
     const { count, oldest } =
-      running === null
+      counts === null
         ? { count: pending, oldest: catalog.oldest(type, 'pending') }
-        : admitted(catalog.each({ type, status: 'pending' }), admission(state, running, now));
-    return { type, count, oldestMs: oldest === undefined ? 0 : Math.max(0, now - waitingSince(oldest)) };
+        : admitted(catalog.each({ type, status: 'pending' }), admission(state, counts, now));
+    return {
+      type,
+      count,
+      running,
+      oldestMs: oldest === undefined ? 0 : Math.max(0, now - waitingSince(oldest)),
+    };
   });
 }
 
