@@ -1,9 +1,10 @@
 /** A person's name as one token of a NATS subject, or as a header value. */
 import { isPersonName, normalizePerson } from './parse/name.ts';
+import { subjectToken } from './subject-token.ts';
 
-/** Percent-encodes every UTF-8 byte other than `A-Za-z0-9_-`: `alice@example.com` is `alice%40example%2Ecom`. */
+/** `alice@example.com` is `alice%40example%2Ecom`. */
 export function personToken(name: string): string {
-  return encodeURIComponent(normalizePerson(name)).replaceAll('.', '%2E').replaceAll("'", '%27');
+  return subjectToken(normalizePerson(name));
 }
 
 /**

@@ -53,6 +53,8 @@ import { indexedSnapshot, type IndexedSnapshot } from './indexed-snapshot.ts';
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output, Fields = IndexFields> {
   /** Up to eight fields by which `where` finds instances. Each function gets the snapshot. Raise `version` when a field changes its meaning. Default none. */
   readonly index?: IndexFunctions<IndexedSnapshot<NoInfer<Machine>>, Fields> | undefined;
+  /** Also publishes each transition on a NATS subject that ends in the type and the instance's name. Default false. */
+  readonly publish?: boolean | undefined;
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
   readonly input?: StandardSchema<Input, InputFrom<Machine>> | undefined;
   /**
@@ -170,6 +172,7 @@ export function defineMachine<
       indexer:
         options.index &&
         indexerOf(options.index, attempt, (stored) => indexedSnapshot(chart, stored, context.log)),
+      publishes: options.publish,
       write: context.write,
       log: context.log,
       approve: (value, isSnapshot) => {

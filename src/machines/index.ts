@@ -4,6 +4,7 @@ export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput
 export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { eventTime } from './event-time.ts';
 export { reject, reply } from './answers.ts';
+export { startTask } from './start-task.ts';
 export { tagTask } from './tag-task.ts';
 export { defineMachine, fromSnapshot, type MachineOptions, type MachineType } from './define.ts';
 export type { InstanceHandle, InstanceObserver, InstanceSnapshot, RequestSnapshot } from './instance.ts';

@@ -132,6 +132,7 @@ function codeOf(definition: AnyDefinition): ActorCode {
     migrate,
     idleMs: definition.idleMs,
     index: definition.index,
+    publish: definition.publish === true,
     errors: classesIn(errors, 'type'),
     steps: steps && { ...steps },
     values: definition.values === 'exact' ? 'exact' : undefined,

@@ -154,6 +154,8 @@ export interface ActorDefinition<
   readonly events?: StandardSchema<unknown, Event> | undefined;
   /** Up to eight fields by which `where` finds actors. Each function gets the state. Raise `version` when a field changes its meaning. Default none. */
   readonly index?: IndexFunctions<NoInfer<State>, Fields> | undefined;
+  /** Also publishes each change of the `index` on a NATS subject that ends in the type and the actor's name. Default false. */
+  readonly publish?: boolean | undefined;
   /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */
   readonly version?: number | undefined;
   /** Returns the state for one that a lower version has stored. Give `old` its type yourself. Default: the state stays as it is. */

@@ -8,6 +8,7 @@ import type { Incoming } from '../ports.ts';
 import type { ApiSubject } from './operations.ts';
 import { isPersonName, isIdName, nameProblem } from '../lib/parse/name.ts';
 import { personIn, personToken } from '../lib/person-token.ts';
+import { subjectToken } from '../lib/subject-token.ts';
 import type { Submitter } from '../domain/base/submitter.ts';
 
 export type AgentOperation = 'heartbeat' | 'orders' | 'awake' | 'election' | 'join' | 'report' | 'ballot';
@@ -40,6 +41,7 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
   const agents = `${root}.agent.`;
   const people = `${root}.person.ballot.`;
   const verified = `${people}%verified`;
+  const transitions = `${root}.event.task.transitioned.`;
   const ofAgent = /^[a-z]+\.([A-Za-z0-9_-]{1,63})$/;
   const replies = (id: AgentId): string => `${REPLY_ROOT}_agent.${fleet}.${id}`;
   const pinned = new RegExp(`^${REPLY_ROOT}_(agent|client|http)\\.${fleet}\\.([^.]+)\\.`);
@@ -71,6 +73,10 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     inbox: (id: AgentId) => `_conclave.${fleet}.inbox.${id}`,
     api: (subject: ApiSubject) => `${root}.api.${subject}`,
     event: (kind: string) => `${root}.event.${kind}`,
+    /** Where the transitions of one task are published. It is among the events, which the permission files of all releases allow. */
+    transitions: (type: string, name: string) => `${transitions}${subjectToken(type)}.${subjectToken(name)}`,
+    /** The start of those subjects. */
+    transitionsPrefix: transitions,
     /** Where an agent publishes the output of a task. */
     output: (task: string, agent: AgentId | '*') => `${root}.output.${task}.${agent}`,
     /** Where an agent is asked for output that a reader has missed. */

@@ -102,6 +102,36 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
     expect(then.stdout).toMatch(/^watching +1 +0 +0 /m);
   });
 
+  test('lists only the transitions of an instance, and adds new ones', async () => {
+    const lamp = defineMachine(
+      'lamp',
+      createMachine({
+        initial: 'off',
+        on: { beat: { actions: () => undefined } },
+        states: { off: { on: { flip: 'on' } }, on: { on: { flip: 'off' } } },
+      }),
+      { index: { isLit: ({ value }) => value === 'on' } },
+    );
+    await join({ id: 'lamps', tasks: [lamp.handle()] });
+    const client = await connectFleet({ servers: fleet().servers });
+    onTestFinished(() => client.close());
+    const { id } = await client.submit(lamp, undefined, { name: 'hall' });
+    const instance = client.named(lamp, 'hall');
+    for (const type of ['beat', 'flip', 'beat']) await instance.request({ type });
+
+    const page = await open(`#/machines/lamp?of=${id}`);
+    const listed = () => page.locator('.history button > b').allInnerTexts();
+    await expect.poll(listed).toEqual(['beat', 'flip', 'beat', 'started']);
+    await page.getByLabel('Only transitions').click();
+    await expect.poll(listed).toEqual(['flip', 'started']);
+    for (const type of ['beat', 'flip']) await instance.request({ type });
+    await expect.poll(listed).toEqual(['flip', 'flip', 'started']);
+    await page.getByText('isLit=true').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await page.getByLabel('Only transitions').click();
+    await expect.poll(listed).toHaveLength(6);
+  });
+
   test('draws the child machines of an instance, with their active states and timers', async () => {
     await join({ id: 'shop', tasks: [order.handle()] });
     const client = await connectFleet({ servers: fleet().servers });

@@ -5,7 +5,7 @@ import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { committedJson } from '../../src/http/events/event-json.ts';
-import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
+import { defineActor, joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { PublicEvents } from '../../src/runtime/reads/events/public-events.ts';
 import { Listener, startEventServer, type EventServer, type Heard } from '../support/event-server.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -147,6 +147,46 @@ test('a position before the retained events closes with 4410 and names the oldes
   const newest = server.log.at(server.log.end - 1);
   await listener.until(({ ids }) => ids.at(-1) === `${newest?.sequence ?? 0}.${newest?.index ?? 0}`);
   expect(listener.ids[0]).toBe(oldest);
+});
+
+test('transitions are filtered by name, and by their former or new index', async () => {
+  const fleet = freshName();
+  const van = defineActor('van', {
+    state: () => ({ site: 'depot' }),
+    methods: { drive: ({ state }, site) => void (state.site = site) },
+    index: { atSite: ({ site }) => site },
+  });
+  const ada = await join({ fleet, id: 'ada', tasks: [van.handle()] });
+  for (const [name, site] of [
+    ['a', 'north'],
+    ['b', 'south'],
+    ['a', 'north'],
+    ['a', 'south'],
+    ['b', 'north'],
+  ])
+    await ada.fleet.actor(van, name).call('drive', site);
+  const server = await serve(fleet);
+  const itemsFor = async (query, count) => {
+    const listener = new Listener(`${server.url}?since=0&${new URLSearchParams(query)}`);
+    await listener.until(({ ids }) => ids.length >= count);
+    return committed(listener.heard).map(({ item }) => [
+      item.name,
+      item.former_index?.atSite,
+      item.index.atSite,
+    ]);
+  };
+  expect(await itemsFor({ type: 'van', where: '{"atSite":"north"}' }, 3)).toEqual([
+    ['a', 'depot', 'north'],
+    ['a', 'north', 'south'],
+    ['b', 'south', 'north'],
+  ]);
+  expect(await itemsFor({ kind: 'task.transitioned', name: 'b' }, 3)).toEqual([
+    ['b', undefined, 'depot'],
+    ['b', 'depot', 'south'],
+    ['b', 'south', 'north'],
+  ]);
+  const misspelled = await fetch(`${server.url.replace('ws', 'http')}?type=van&where={"atsite":1}`);
+  expect(await misspelled.json()).toMatchObject({ code: 'INVALID', errors: [{ field: 'where' }] });
 });
 
 test('kinds, task types and agents are filtered', async () => {

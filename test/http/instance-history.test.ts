@@ -13,6 +13,7 @@ const door = defineMachine(
     initial: 'shut',
     states: { shut: { on: { open: { target: 'ajar', actions: emit({ type: 'creak' }) } } }, ajar: {} },
   }),
+  { index: { isAjar: ({ value }) => value === 'ajar' } },
 );
 
 /** The agent that ran the instance has left. */
@@ -46,6 +47,9 @@ test('HTTP has the history by pages, now and in the past, and the stored output'
     entries: [{ kind: 'start', data: { floor: 1 } }],
     next_cursor: null,
   });
+  expect((await here.call(`${path}?transitions=true`)).body).toMatchObject({
+    entries: [{ number: 3, changed: { isAjar: true } }, { number: 1 }],
+  });
   expect((await here.call(`${path}?at=${sequence}`)).body).toMatchObject({ total: 2, visited: ['shut'] });
   expect(await here.call(`${path}?cursor=x`)).toMatchObject(problemLike(400, 'INVALID'));
   expect(await here.call(`${root}/tasks/nobody/history`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
@@ -70,6 +74,8 @@ test('the command lists the history, and refuses the options of the fleet', asyn
   expect(await answerOf(['history', '--task', id, '--before', '2', ...address])).toMatchObject({
     entries: [{ number: 1, kind: 'start' }],
   });
+  const transitions = await conclave(['history', '--task', id, '--transitions', ...address]);
+  expect(transitions.stdout).toMatch(/start +shut \(isAjar=false\).*\n.*open +shut → ajar \(isAjar=true\)/);
   expect(await conclave(['history', '--task', id, '--downtime', ...address])).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining("does not apply to an instance's events"),

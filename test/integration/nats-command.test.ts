@@ -7,6 +7,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createMachine } from 'xstate';
+import { defineMachine } from '../../src/machines/index.ts';
 import { connectFleet, defineActor, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { program } from '../support/command.ts';
@@ -23,6 +25,15 @@ let fleet: Fleet;
 let other: Fleet;
 let folder: string | null;
 
+const charger = defineMachine(
+  'charger',
+  createMachine({
+    initial: 'idle',
+    states: { idle: { on: { plug: 'charging' } }, charging: { on: { plug: 'idle' } } },
+  }),
+  { publish: true },
+);
+
 beforeAll(async () => {
   // First: it may have to be built, which takes minutes.
   folder = await natsCommandFolder();
@@ -35,7 +46,13 @@ beforeAll(async () => {
   agents = [
     await joinFleet({ ...shared, id: 'ada', priority: 2 }),
     await joinFleet({ ...shared, id: 'bob', priority: 1 }),
-    await joinFleet({ ...shared, id: 'cas', electable: false, slots: 4, tasks: { scan, account } }),
+    await joinFleet({
+      ...shared,
+      id: 'cas',
+      electable: false,
+      slots: 4,
+      tasks: { scan, account, charger: charger.handle().handler },
+    }),
     await joinFleet({ ...shared, id: 'cas', fleet: 'night', tasks: { scan } }),
   ];
   fleet = await connectFleet({ servers: server().url, log: silentLog });
@@ -44,6 +61,7 @@ beforeAll(async () => {
       ({ activity, isStandby, electable }) => activity === 'online.active.idle' && isStandby === electable,
     ),
   );
+  await fleet.named(charger, 'north.7').request({ type: 'hello' }, { orStart: null });
   other = await connectFleet({ servers: server().url, fleet: 'night', log: silentLog });
   writeFileSync(join(tools, 'conclave'), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
   chmodSync(join(tools, 'conclave'), 0o755);
@@ -92,6 +110,16 @@ async function played(document: string, folder: string): Promise<string> {
   return replayed;
 }
 
+/** Both transitions are published together, so a listener's first message is always the same one. */
+async function plugTwice(): Promise<void> {
+  const instance = fleet.named(charger, 'north.7');
+  await fleet.pause('type:charger');
+  await instance.send({ type: 'plug' });
+  await instance.send({ type: 'plug' });
+  await fleet.resume('type:charger');
+  await instance.request({ type: 'hello' });
+}
+
 /** What the commands print; while they listen, others submit tasks. */
 async function run(commands: string, folder: string): Promise<string> {
   const env = {
@@ -104,7 +132,9 @@ async function run(commands: string, folder: string): Promise<string> {
   const ended = running.finally(() => (isOver = true));
   if (commands.startsWith('nats sub')) {
     await until(async () => {
-      if (!isOver) await (await fleet.submit({ type: 'scan' })).result();
+      if (isOver) return true;
+      if (commands.includes('charger')) await plugTwice();
+      else await (await fleet.submit({ type: 'scan' })).result();
       return isOver;
     });
   }

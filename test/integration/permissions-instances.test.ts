@@ -19,13 +19,11 @@ import { RequestMux } from '../../src/nats/bus/request-mux.ts';
 import { add, desk, deskHandler } from '../simulation/support/request-fleet.ts';
 
 const fleet = 'roles';
-const door = defineMachine(
-  'door',
-  createMachine({
-    initial: 'shut',
-    states: { shut: { on: { push: 'open' } }, open: { on: { push: 'shut' } } },
-  }),
-);
+const chart = createMachine({
+  initial: 'shut',
+  states: { shut: { on: { push: 'open' } }, open: { on: { push: 'shut' } } },
+});
+const door = defineMachine('door', chart);
 const push = { type: 'push' };
 
 test('a client and an HTTP server may request, a person may only subscribe, and an agent may do neither', async () => {
@@ -86,6 +84,32 @@ test('a client and an HTTP server may request, a person may only subscribe, and 
     expect(grace.request(push)).rejects.toMatchObject({ code: 'FORBIDDEN' }),
   ]);
   expect(refusal).toMatchObject({ code: 'FORBIDDEN', message: expect.stringContaining('api.workflow') });
+});
+
+test('a viewer may follow the transitions of one instance', async () => {
+  const server = await startPermittedServer(fleet, {
+    'electable-agent': ['ada'],
+    viewer: ['vic'],
+    client: ['shop'],
+  });
+  onTestFinished(() => server.stop());
+  const gate = defineMachine('gate', chart, { publish: true });
+  const options = { ...server.login('ada'), fleet, log: silentLog, handleSignals: false };
+  const ada = await joinFleet({ ...options, createLedger: true, id: 'ada', tasks: [gate.handle()] });
+  onTestFinished(() => ada.leave());
+  const viewer = await connect(server.login('vic'));
+  onTestFinished(() => viewer.close());
+  const states = [];
+  viewer.subscribe(`conclave.${fleet}.event.task.transitioned.gate.north%2E1`, {
+    callback: (_, message) => states.push(message.json().items[0].to[0]),
+  });
+  await viewer.flush();
+  const inboxPrefix = `_INBOX_client.${fleet}.shop`;
+  const shop = await connectFleet({ ...server.login('shop'), fleet, log: silentLog, inboxPrefix });
+  onTestFinished(() => shop.close());
+  for (const name of ['south', 'north.1']) await shop.named(gate, name).request(push, { orStart: null });
+  await expect.poll(() => states).toEqual(['shut', 'open']);
+  expect(server.refused()).toEqual([]);
 });
 
 test.each(['send', 'workflow'])(

@@ -60,6 +60,7 @@ const unmeasured = {
     'stored for one task',
     'stored for one task without the value stream',
     'entries of its [history]',
+    'transitions that its history',
     'event of a timer that its history',
     'visited states',
     'published by one agent',

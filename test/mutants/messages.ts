@@ -13,6 +13,26 @@ export const messages: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a transition is written in a format whose readers would number the events differently',
+    file: 'src/domain/workflows/transitions.ts',
+    find: 'if (format < formatFor.transitions) return',
+    replace: 'if (format < 0) return',
+    tests: of(
+      'machines/transitions',
+      'is not written in the previous format, where the history is searched all the same',
+    ),
+  },
+  {
+    breaks: 'a task that a machine cannot start fails the machine',
+    file: 'src/domain/reports/changes.ts',
+    find: 'isOfMachine(task, changes) ? planOfEach(context, requests) : ',
+    replace: '',
+    tests: of(
+      'machines/start-task',
+      'an open namesake starts nothing, and a conflict fails only the new task',
+    ),
+  },
+  {
     breaks: 'a due timer overtakes an event that was stored before it',
     file: 'src/machines/agenda.ts',
     find: 'timer.at <= (message?.at ?? knownUntil)',

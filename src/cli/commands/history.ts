@@ -68,12 +68,13 @@ export function addHistory(program: Command): void {
       "only an instance's events before the one with this number",
       integer('before', { min: 1, max: 10 ** 14 }),
     )
+    .option('--transitions', "only an instance's events that changed its state or index")
     .addHelpText('after', help)
     .action(history);
 }
 
 async function history(kinds: readonly EventPattern[], options: Options, command: Command): Promise<void> {
-  if ((options.task ?? options.type ?? options.name ?? options.before) !== undefined) {
+  if ((options.task ?? options.type ?? options.name ?? options.before ?? options.transitions) !== undefined) {
     const { printInstanceHistory } = await import('./instance-history.ts');
     await printInstanceHistory(kinds, options, command);
     return;

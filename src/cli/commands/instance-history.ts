@@ -1,6 +1,7 @@
 /** `conclave history` for one instance of a statechart, or one actor. */
 import type { Command } from 'commander';
 import { invalidField, renamed } from '../../domain/base/errors.ts';
+import { indexText } from '../../domain/base/task-index.ts';
 import { argumentText } from '../../domain/workflows/workflow-outline.ts';
 import { CALL_DROPPED } from '../../domain/workflows/workflows-model.ts';
 import { localTimeText, systemZone, zoneText } from '../../lib/parse/local-time.ts';
@@ -19,6 +20,7 @@ import { addressOf, withInstances, type AddressOptions } from './snapshot.ts';
 export interface InstanceOptions extends AddressOptions {
   readonly task?: string;
   readonly before?: number;
+  readonly transitions?: true;
   readonly limit?: number;
   readonly timezone?: string;
 }
@@ -33,11 +35,11 @@ export async function printInstanceHistory(
 ): Promise<void> {
   const foreign = kinds.length > 0 ? 'kinds' : fleetOptions.find((each) => each in options);
   if (foreign !== undefined) throw invalidField(foreign, "does not apply to an instance's events");
-  const { limit = HISTORY_PAGE_DEFAULT, before, timezone: zone = systemZone() } = options;
+  const { limit = HISTORY_PAGE_DEFAULT, before, transitions, timezone: zone = systemZone() } = options;
   const address = await addressIn(command, options);
   await withInstances(command, async (client, isJson) => {
     const read = (of: InstanceAddress, cursor: string | undefined, count: number): Promise<InstanceHistory> =>
-      client.history({ ...of, cursor, limit: Math.min(count, PAGE_ITEMS_MAX) });
+      client.history({ ...of, transitions, cursor, limit: Math.min(count, PAGE_ITEMS_MAX) });
     let page = await read(address, before?.toString(), limit);
     const entries = [...page.entries];
     while (page.next !== null && entries.length < limit) {
@@ -45,7 +47,7 @@ export async function printInstanceHistory(
       entries.push(...page.entries);
     }
     const history = { ...page, entries: entries.toReversed() };
-    printAnswer(isJson, history, () => historyText(history, zone));
+    printAnswer(isJson, history, () => historyText(history, zone, transitions === true));
   });
 }
 
@@ -57,8 +59,13 @@ async function addressIn(command: Command, options: InstanceOptions): Promise<In
   }
 }
 
-function historyText({ id, isActor, total, first, entries, next }: InstanceHistory, zone: string): Printable {
+function historyText(
+  { id, isActor, total, first, entries, next }: InstanceHistory,
+  zone: string,
+  isFiltered: boolean,
+): Printable {
   const last = entries.at(-1);
+  if (last === undefined && total > 0 && isFiltered) return 'no transitions';
   if (last === undefined) return total === 0 ? `task ${id} has no history` : 'no earlier events are kept';
   const [table, gone, times] =
     isActor === true
@@ -77,17 +84,21 @@ function historyText({ id, isActor, total, first, entries, next }: InstanceHisto
       ? first > 1
         ? [gone]
         : []
-      : [`${entries.length} of ${total} events; use --before ${next} for earlier ones`];
+      : [
+          `${entries.length}${isFiltered ? ' transitions' : ''} of ${total} events; use --before ${next} for earlier ones`,
+        ];
   return paragraphs([table, [...earlier, colors.dim(times)]]);
 }
 
 /** It leaves out the numbers of the entries, which could be taken for those of the calls. */
 function callsTable(entries: readonly HistoryEntry[], zone: string): Printable {
-  const rows = entries.map(({ call, at, kind, type, data, preview, error }) => {
+  const rows = entries.map(({ call, at, kind, type, data, preview, error, changed }) => {
     const time = localTimeText(at, zone);
     if (kind !== 'event') return [null, time, null, colors.dim(type), null];
     const outcome =
-      error === undefined ? 'returned' : colors.red(error.message === CALL_DROPPED ? 'dropped' : 'rejected');
+      error === undefined
+        ? withChanged('returned', changed)
+        : colors.red(error.message === CALL_DROPPED ? 'dropped' : 'rejected');
     return [call, time, type, outcome, argumentText({ value: data, preview })];
   });
   return tableOf(['call', 'arrived', 'method', 'outcome', 'argument'], rows);
@@ -104,11 +115,15 @@ function eventsTable(entries: readonly HistoryEntry[], zone: string): Printable 
   return tableOf(['#', 'time', 'event', 'state', 'data'], rows);
 }
 
-function effectOf({ from, to, isIgnored, isRefused }: HistoryEntry): Cell {
+function effectOf({ from, to, isIgnored, isRefused, changed }: HistoryEntry): Cell {
   const [before, after] = [from.join(', '), to.join(', ')];
   if (isRefused === true) return colors.red(`refused in ${before}`);
   if (isIgnored) return colors.dim(`ignored in ${before}`);
-  return before === after || before === '' ? after : `${before} → ${after}`;
+  return withChanged(before === after || before === '' ? after : `${before} → ${after}`, changed);
+}
+
+function withChanged(text: string, changed: HistoryEntry['changed']): string {
+  return changed === undefined ? text : `${text} (${indexText(changed)})`;
 }
 
 function detailOf({ data, preview, error }: HistoryEntry): Cell {

@@ -121,7 +121,12 @@ export function attemptsGrowth(before: readonly Attempt[], after: readonly Attem
 }
 
 export function logBytes({ logs }: Pick<Task, 'logs'>): number {
-  return (logs?.history?.bytes ?? 0) + (logs?.output?.bytes ?? 0) + (logs?.events?.bytes ?? 0);
+  return (
+    (logs?.history?.bytes ?? 0) +
+    (logs?.transitions?.bytes ?? 0) +
+    (logs?.output?.bytes ?? 0) +
+    (logs?.events?.bytes ?? 0)
+  );
 }
 
 /** Bytes freed by dropping the task, including its approvals. */

@@ -8,11 +8,13 @@ export const INDEX_FIELD_PATTERN = /^[A-Za-z][A-Za-z0-9_]{0,31}$/;
 /** A date is its milliseconds since 1970. */
 export type StoredIndexValue = string | number | boolean | null;
 
+export type IndexValues = Readonly<Record<string, StoredIndexValue>>;
+
 export interface TaskIndex {
   /** Of the handler that has computed the values. Another version may mean something else by a field. */
   readonly version: number;
   /** Empty if there is an `error`. */
-  readonly values: Readonly<Record<string, StoredIndexValue>>;
+  readonly values: IndexValues;
   /** Why a field has no value. */
   readonly error?: string;
 }
@@ -38,10 +40,18 @@ export function isIndexed(index: TaskIndex | undefined, { fields, version }: Ind
 }
 
 export function isSameIndex(a: TaskIndex, b: TaskIndex | undefined): boolean {
-  if (a.version !== b?.version || a.error !== b.error) return false;
-  const fields = Object.keys(a.values);
-  return (
-    fields.length === Object.keys(b.values).length &&
-    fields.every((field) => a.values[field] === b.values[field])
-  );
+  return a.version === b?.version && a.error === b.error && areSameValues(a.values, b.values);
+}
+
+/** Such as `site="north", firmware=2`. */
+export function indexText(values: IndexValues): string {
+  return Object.entries(values)
+    .map(([field, value]) => `${field}=${JSON.stringify(value)}`)
+    .join(', ');
+}
+
+export function areSameValues(a: IndexValues, b: IndexValues): boolean {
+  if (a === b) return true;
+  const fields = Object.keys(a);
+  return fields.length === Object.keys(b).length && fields.every((field) => a[field] === b[field]);
 }

@@ -18,6 +18,7 @@ import {
   type Tail,
 } from '../values/segments.ts';
 import type { DurableValue, WorkflowState } from '../workflows/workflow-state.ts';
+import { needsCopies, searchedUpTo } from '../workflows/kept-transitions.ts';
 import { newBasesOf, type NewBases } from './bases.ts';
 import { isAt } from './cold-feature.ts';
 import type { Departure, PartMove } from './cold-model.ts';
@@ -41,6 +42,12 @@ export interface LogPlan {
   readonly tail: Tail;
   /** The latest segments, oldest first, which the new one replaces. */
   readonly merged: readonly Segment[];
+  /** Only of `transitions`: its tail is followed by the copies of those in this part of the history, from the number `from` on. */
+  readonly searched?: {
+    readonly from: number;
+    readonly segments: readonly Segment[];
+    readonly tail: Tail | null;
+  };
 }
 
 /** What the stream has acknowledged for a plan. */
@@ -65,6 +72,8 @@ const CORE_VALUES_BYTES = 2_048;
 const SEGMENT_BYTES = 262_144;
 /** A smaller segment is always merged. Each event to a cold instance rewrites that much of its history, and a further segment takes memory. */
 const SMALL_BYTES = 256;
+/** How much of a history one plan searches for transitions. */
+const SEARCHED_BYTES = 4_194_304;
 
 export function mayGoCold(state: FleetState, task: Task): boolean {
   const { spec, status, attempt, cold } = task;
@@ -88,9 +97,11 @@ export function isHeavy(task: Task, activeBytes: number): boolean {
 export function planDeparture(state: FleetState, task: Task, limits: PlanLimits): Plan | null {
   const isCooling = limits.isCooling && mayGoCold(state, task);
   const isIdle = isCooling || task.cold !== undefined;
-  const logs = logKinds.flatMap((kind) => {
-    const tail = tailOf(task, kind);
-    return tail.bytes >= (isIdle ? 1 : TAIL_BYTES) ? { kind, tail, merged: mergedWith(task, kind) } : [];
+  const moves = (kind: LogKind): boolean => tailOf(task, kind).bytes >= (isIdle ? 1 : TAIL_BYTES);
+  const logs = logKinds.flatMap((kind): LogPlan | [] => {
+    if (kind === 'transitions')
+      return moves(kind) || (moves('history') && needsCopies(state, task)) ? planOfCopies(task) : [];
+    return moves(kind) ? { kind, tail: tailOf(task, kind), merged: mergedWith(task, kind) } : [];
   });
   const { values, isAll } = valuesToMove(task, { ...limits, isCooling });
   const pieces = isCooling && isAll ? piecesOf(task) : null;
@@ -103,6 +114,21 @@ export function planDeparture(state: FleetState, task: Task, limits: PlanLimits)
 /** Like a binary counter: an item is rewritten a few times, and a task has few small segments. */
 function absorbs(bytes: number, older: number): boolean {
   return (older < SMALL_BYTES || older <= 1.5 * bytes) && older + bytes <= SEGMENT_BYTES;
+}
+
+function planOfCopies(task: Task): LogPlan {
+  const [kind, from] = ['transitions', searchedUpTo(task)] as const;
+  const unsearched = segmentsOf(task, 'history').filter(
+    ({ first, count, parts }) => parts.length > 0 && first + count > from,
+  );
+  let bytes = 0;
+  const segments = unsearched.filter((each, i) => (bytes += segmentBytes(each)) <= SEARCHED_BYTES || i === 0);
+  const tail = tailOf(task, kind);
+  const merged = segmentsOf(task, kind)
+    .slice(-1)
+    .filter((each) => each.parts.length > 0 && segmentBytes(each) <= TAIL_BYTES);
+  const rest = segments.length === unsearched.length ? tailOf(task, 'history') : null;
+  return { kind, tail, merged, searched: { from, segments, tail: rest } };
 }
 
 function mergedWith(task: Task, kind: LogKind): Segment[] {

@@ -39,6 +39,17 @@ export function planOf(context: DecisionContext, tasks: readonly TaskRequest[]):
   return accepted({ created, namesakes });
 }
 
+/** Like `planOf`, but leaves out the tasks that it would refuse. */
+export function planOfEach(context: DecisionContext, tasks: readonly TaskRequest[]): Verdict<Plan> {
+  const plans = tasks
+    .map((task) => planOf(context, [task]))
+    .flatMap((plan) => (plan.kind === 'refused' ? [] : plan.value));
+  return accepted({
+    created: plans.flatMap(({ created }) => created),
+    namesakes: plans.flatMap(({ namesakes }) => namesakes),
+  });
+}
+
 export function keyedIn(tasks: readonly TaskRequest[]): number {
   return tasks.filter((task) => task.idempotencyKey !== null).length;
 }

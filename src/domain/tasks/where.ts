@@ -2,7 +2,13 @@
 import { invalidField } from '../base/errors.ts';
 import { isRecord } from '../base/fields.ts';
 import { parsedOrThrow } from '../base/parsed.ts';
-import { isIndexed, type IndexNeed, type StoredIndexValue, type TaskIndex } from '../base/task-index.ts';
+import {
+  isIndexed,
+  type IndexNeed,
+  type IndexValues,
+  type StoredIndexValue,
+  type TaskIndex,
+} from '../base/task-index.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 
 const IN_MAX = 1_000;
@@ -50,8 +56,12 @@ function isValue(value: unknown): value is StoredIndexValue {
 
 /** An unindexed task matches nothing. */
 export function matchesWhere(index: TaskIndex | undefined, where: ResolvedWhere): boolean {
-  return (
-    isIndexed(index, where) && where.conditions.every((each) => holds(each, index.values[each.field] ?? null))
+  return isIndexed(index, where) && meetsConditions(index.values, where.conditions);
+}
+
+export function meetsConditions(values: IndexValues, conditions: readonly WhereCondition[]): boolean {
+  return conditions.every(
+    (each) => Object.hasOwn(values, each.field) && holds(each, values[each.field] ?? null),
   );
 }
 

@@ -19,6 +19,8 @@ interface LogLimits {
 
 export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
   history: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: 10_000, keptBytes: Infinity },
+  // Nothing is appended to its tail: see `workflows/kept-transitions.ts`.
+  transitions: { tailBytes: 0, tailItems: 0, keptItems: 1_000, keptBytes: 4_194_304 },
   output: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: Infinity, keptBytes: 16_777_216 },
   events: { tailBytes: 1_048_576, tailItems: 1_000, keptItems: 1_000, keptBytes: 1_048_576 },
 };

@@ -11,6 +11,7 @@ import {
   type Stub,
 } from '../base/stored-value.ts';
 import { appendToLog } from '../values/logs.ts';
+import { areSameStates } from './runs.ts';
 import { traceOf, type CallTrace } from './call-traces.ts';
 import type { StoredMessage, WorkflowState } from './workflow-state.ts';
 import type { InstanceMove, MoveKind } from './workflows-model.ts';
@@ -18,7 +19,7 @@ import type { InstanceMove, MoveKind } from './workflows-model.ts';
 /** States that an instance lists as visited. */
 const VISITED_MAX = 1_000;
 
-interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'>, CallTrace {
+interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped' | 'changed'>, CallTrace {
   readonly error?: ErrorCause;
   /** Only of an actor: the number of the call. */
   readonly call?: number;
@@ -40,6 +41,12 @@ type Head = readonly [
 export function partsOfItem(item: string): { readonly head: Head; readonly data: string } {
   const cut = item.indexOf('\n');
   return { head: JSON.parse(item.slice(0, cut)) as Head, data: item.slice(cut + 1) };
+}
+
+/** Whether the item's move has changed the states or the index. */
+export function isTransition(item: string): boolean {
+  const [, , , from, to, details] = partsOfItem(item).head;
+  return details?.changed !== undefined || (to !== null && !areSameStates(from, to));
 }
 
 /** Call before the messages are removed and the states are replaced. */
@@ -98,13 +105,14 @@ function detailsOf(
   bytes: number | undefined,
   call: number | undefined,
 ): Details | null {
-  const { isIgnored, isWrapped } = move;
+  const { isIgnored, isWrapped, changed } = move;
   const cause: ErrorCause | undefined = message?.kind === 'child' ? message.error : undefined;
-  if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error ?? call) === undefined) return null;
+  if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error ?? call ?? changed) === undefined) return null;
   const text = move.error ?? cause?.message;
   const error =
     text === undefined ? undefined : { message: text, ...given({ name: cause?.name, code: cause?.code }) };
-  return given({ isIgnored, isWrapped, bytes, error, call });
+  const details = given({ isIgnored, isWrapped, bytes, error, call });
+  return changed === undefined ? details : { ...details, changed };
 }
 
 export function noteVisits(durable: WorkflowState, moves: readonly InstanceMove[]): void {

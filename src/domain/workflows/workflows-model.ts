@@ -14,7 +14,7 @@ import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 import type { Attachments, CallSeed } from '../base/message-fields.ts';
 import type { OpenWait } from './waits.ts';
-import type { TaskIndex } from '../base/task-index.ts';
+import type { IndexValues, TaskIndex } from '../base/task-index.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -159,7 +159,18 @@ export interface InstanceMove {
   readonly lastSteps?: readonly CallStep[];
   /** The history keeps the `as` of the call. */
   readonly keepsCaller?: true;
+  /** The indexed fields that it has changed, with their new values. The leader sets it. */
+  readonly changed?: IndexValues;
 }
+
+/** A move as an agent reports it. */
+export interface ReportedMove extends Omit<InstanceMove, 'changed'> {
+  /** The index after it. Default: that after the next move or, for the last move, that of the report. */
+  readonly index?: TaskIndex;
+}
+
+/** The states and index of a task, as far as they differ from the previous place. A task without an index has no values. */
+export type Place = readonly [states: readonly string[] | null, index?: IndexValues];
 
 /** `unfinished`: it was withdrawn, or still open when its call ended. */
 export const callStepStatuses = ['done', 'failed', 'timedOut', 'unfinished'] as const;
@@ -242,6 +253,10 @@ export interface WorkflowEvents {
     /** Only if it changes. Null removes it. */
     readonly index?: TaskIndex | null;
     readonly moves?: readonly InstanceMove[];
+    /** Only if the task has made a transition: where it was, and then where each transition has led. */
+    readonly places?: readonly Place[];
+    /** Only with `places`: each transition is also published on the task's own subject. */
+    readonly publishes?: true;
     /** The attempt has fetched the messages up to this number, so they count as shown. */
     readonly shown?: number;
     /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. */

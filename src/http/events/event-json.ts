@@ -1,13 +1,13 @@
 /**
  * Serialises events as JSON, in one envelope format with snake_case keys. Keys inside user data (payload, result, data,
- * labels) are left unchanged.
+ * labels, indexes) are left unchanged.
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { PublicEvent } from '../../runtime/reads/index.ts';
 import { snakeCase } from '../../lib/snake-case.ts';
 
 /** Fields that hold user data. */
-const opaque = new Set(['payload', 'result', 'data', 'labels']);
+const opaque = new Set(['payload', 'result', 'data', 'labels', 'index', 'formerIndex']);
 /** Cache of converted keys. It stays small because user data is not converted. */
 const renamed = new Map<string, string>();
 

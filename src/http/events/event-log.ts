@@ -12,17 +12,26 @@ import type { Subscription } from '../../ports.ts';
 import { PublicEvents, type PublicEvent, type ReadReplica } from '../../runtime/reads/index.ts';
 import { committedJson } from './event-json.ts';
 import type { FleetState } from '../../domain/base/state.ts';
+import type { IndexValues } from '../../domain/base/task-index.ts';
+import { TRANSITIONED } from '../../wire/views/event-kinds.ts';
 import { renumberingRestore } from '../../domain/formats/renumbering.ts';
 
-export interface LoggedEvent {
+export interface LoggedEvent extends Filtered {
   readonly sequence: number;
   /** Position among the events of its entry, counted from `firstIndex`. */
   readonly index: number;
+  /** The envelope, JSON. */
+  readonly text: string;
+}
+
+/** The event fields that filters match on. */
+export interface Filtered {
   readonly kind: string;
   readonly type: string | null;
   readonly agent: string | null;
-  /** The envelope, JSON. */
-  readonly text: string;
+  readonly name?: string | undefined;
+  /** Only of a transition: its former and its new index. */
+  readonly indexes?: readonly (IndexValues | null)[] | undefined;
 }
 
 /** A cursor: everything up to and including this event has been read. An `index` of Infinity covers the whole entry. */
@@ -209,6 +218,8 @@ class KeptEvent implements LoggedEvent {
   readonly kind: string;
   readonly type: string | null;
   readonly agent: string | null;
+  readonly name: string | undefined;
+  readonly indexes: Filtered['indexes'];
   /** Approximate size as text. */
   readonly bytes: number;
   /** A serialiser, replaced by its result on first read. */
@@ -220,6 +231,9 @@ class KeptEvent implements LoggedEvent {
     this.kind = told.kind;
     this.type = told.type;
     this.agent = told.agent;
+    this.name = told.name;
+    const { formerIndex, index } = told.item;
+    this.indexes = told.kind === TRANSITIONED ? ([formerIndex, index] as Filtered['indexes']) : undefined;
     this.bytes = bytesInMemory.event + valueBytes(told.item);
     this.#content = () => committedJson(told, where);
   }

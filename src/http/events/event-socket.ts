@@ -38,7 +38,7 @@ export interface EventLimits extends StreamLimits {
 export interface EventsOptions {
   readonly readReplica: Pick<
     ReadReplica,
-    'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow' | 'reach' | 'restores' | 'state'
+    'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow' | 'reach' | 'restores' | 'state' | 'queries'
   >;
   readonly barrier: Writes['barrier'];
   readonly log: EventLog;
@@ -76,7 +76,10 @@ export function eventsRoute(options: EventsOptions): SocketRoute {
     // Already validated by `preValidation`.
     validatorCompiler: () => () => true,
     preValidation: (request, _reply, done) => {
-      queryOf(request);
+      const { readReplica } = options;
+      const { indexed } = queryOf(request, readReplica);
+      // Refuses a field that the type has never declared, which a replica that is behind cannot know.
+      if (indexed !== null && readReplica.isCaughtUp) readReplica.queries.resolve(indexed);
       done();
     },
     advice: 'this is an event stream',
@@ -85,8 +88,8 @@ export function eventsRoute(options: EventsOptions): SocketRoute {
 }
 
 /** Throws `INVALID`. */
-function queryOf(request: FastifyRequest): EventQuery {
-  return eventQueryOf(request.query as Readonly<Record<string, unknown>>);
+function queryOf(request: FastifyRequest, readReplica: EventsOptions['readReplica']): EventQuery {
+  return eventQueryOf(request.query as Readonly<Record<string, unknown>>, readReplica.ledgerNow());
 }
 
 /** All event sockets of one server. */
@@ -121,7 +124,7 @@ class EventSockets {
     const stream = new EventStream({
       socket,
       log,
-      query: queryOf(request),
+      query: queryOf(request, readReplica),
       clock,
       limits: this.#limits,
       asOf: () => readReplica.asOf,
@@ -175,7 +178,7 @@ class EventSockets {
   /** A position that is ahead of this replica comes from another server, or from before a restore. */
   #beginIfWritten(stream: EventStream, request: FastifyRequest): void {
     const { readReplica, barrier } = this.#options;
-    const { sequence = 0, index } = queryOf(request).since ?? {};
+    const { sequence = 0, index } = queryOf(request, readReplica).since ?? {};
     // Unlike the id of an event, a bare sequence can also be meant as a point in the future.
     const mayBeFuture = index === Infinity && readReplica.restores + readReplica.state.restores.length === 0;
     endBefore(readReplica, mayBeFuture ? 0 : sequence, () => barrier(request)).then(

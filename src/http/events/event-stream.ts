@@ -5,8 +5,8 @@
 import type { Clock } from '../../ports.ts';
 import { Timeout } from '../../runtime/reads/index.ts';
 import type { AsOf } from '../../wire/views/views.ts';
-import { compare, type EventLog, type LoggedEvent, type Position } from './event-log.ts';
-import type { EventQuery, Filtered } from './event-query.ts';
+import { compare, type EventLog, type Filtered, type LoggedEvent, type Position } from './event-log.ts';
+import type { EventQuery } from './event-query.ts';
 import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
 
 export interface StreamLimits {

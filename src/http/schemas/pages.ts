@@ -133,6 +133,7 @@ export const queries = {
     type: { isHidden: true },
     name: { isHidden: true },
     history: { isHidden: true },
+    transitions: says('only the entries that changed the state or the index'),
     order: says('sort order; default newest'),
     limit: says(`page size; default ${HISTORY_PAGE_DEFAULT}`),
     cursor: {

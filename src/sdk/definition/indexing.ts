@@ -6,10 +6,12 @@ import {
   INDEX_FIELD_PATTERN,
   INDEX_FIELDS_MAX,
   INDEX_TEXT_MAX,
+  isSameIndex,
   type StoredIndexValue,
   type TaskIndex,
 } from '../../domain/base/task-index.ts';
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
+import type { ReportedMove } from '../../domain/workflows/workflows-model.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 
@@ -90,6 +92,22 @@ export function indexerOf<State>(
       return { version, values: {}, error: text.toWellFormed() };
     }
   };
+}
+
+/**
+ * Call before the moves that lead from `before` to `after` are added. A report has only its last index, so the last move with an earlier
+ * one must name it. Returns whether it has.
+ */
+export function keepIndex(
+  moves: ReportedMove[],
+  before: TaskIndex | undefined,
+  after: TaskIndex | undefined,
+): boolean {
+  const last = moves.at(-1);
+  if (last === undefined || last.index !== undefined || before === undefined || isSameIndex(before, after))
+    return false;
+  moves[moves.length - 1] = { ...last, index: before };
+  return true;
 }
 
 function storedValueOf(given: unknown): StoredIndexValue {

@@ -175,6 +175,14 @@ const rows = {
     check: indexCheck,
     announced: ['index', (value: object) => Object.keys(value)],
   },
+  publish: {
+    kinds: ['actor', 'machine'],
+    check: (value, { index }, kind) =>
+      flag(value) ??
+      (value === true && kind === 'actor' && index === undefined
+        ? "needs index, since an actor's transitions are the changes of its index"
+        : null),
+  },
 
   // `defineActor` checks these three together.
   state: { kinds: ['actor'] },

@@ -6,6 +6,8 @@ import type { NamedHandle } from '../tasks/named.ts';
 import type { FleetSession } from './session.ts';
 
 export interface HistoryOptions {
+  /** Lists only the entries that changed the state or the index. Those are kept longer. Default false. */
+  readonly transitions?: boolean | undefined;
   /** Default `newest`. */
   readonly order?: 'oldest' | 'newest' | undefined;
   /** At most 500, and fewer if they are large. Default 100. */
@@ -21,6 +23,12 @@ export async function historyOf(
   { type, name }: NamedHandle,
   options: HistoryOptions,
 ): Promise<InstanceHistory> {
-  checkNames<HistoryOptions>(options, { order: true, limit: true, cursor: true, preview: true });
+  checkNames<HistoryOptions>(options, {
+    transitions: true,
+    order: true,
+    limit: true,
+    cursor: true,
+    preview: true,
+  });
   return await readHistory(caller, { ...options, type, name });
 }

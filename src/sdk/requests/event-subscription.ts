@@ -26,6 +26,8 @@ export function subscribeToEvents(
   onEvent: (event: EventMessage) => void,
 ): Subscription {
   return bus.subscribe(subjects.event(kind), ({ subject, data, headers }) => {
+    // A pattern with `>` also matches these, and each repeats an event.
+    if (subject.startsWith(subjects.transitionsPrefix)) return;
     const admitted = validator.admit(data, headers);
     if (admitted.kind === 'bad') rejections.count(subject, admitted.problem);
     else if (subject !== subjects.event(admitted.value.kind))

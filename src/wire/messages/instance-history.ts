@@ -17,6 +17,7 @@ import {
   type Shown,
 } from '../views/views.ts';
 import { Id, order, page, preview, TypeName } from './fields.ts';
+import { IndexValueSchema } from './task-index.ts';
 import { Label } from './workflows.ts';
 
 export const HISTORY_PAGE_DEFAULT = 100;
@@ -27,6 +28,7 @@ export const InstanceHistoryQuerySchema = Closed({
   type: Type.Optional(TypeName),
   name: Type.Optional(Label),
   history: Type.Literal(true),
+  transitions: Type.Optional(Type.Boolean()),
   order,
   limit: page.limit,
   cursor: page.cursor,
@@ -53,6 +55,13 @@ export const HistoryEntrySchema = Closed({
   error: Type.Optional(ErrorViewSchema),
   from: Texts('leaf states before it, as dotted paths'),
   to: Texts('leaf states after it'),
+  changed: Type.Optional(
+    Type.Record(
+      Type.String(),
+      IndexValueSchema,
+      described('the indexed fields that it changed, with their new values'),
+    ),
+  ),
   isIgnored: Flag('no transition took it'),
   isRefused: Type.Optional(Flag('present if the event was invalid, and so never reached the machine')),
   sender: Type.Optional(Text("only of an actor's call: id of the other task that sent it")),
@@ -67,7 +76,9 @@ export const InstanceHistorySchema = Described('a page of the events that an ins
   id: Text("id of the instance's task"),
   isActor: Type.Optional(Flag('present if it is an actor, whose events are calls')),
   total: Count('entries that were ever recorded, which is the number of the latest'),
-  first: Count('number of the oldest entry that is still kept; `total` + 1 if there is none'),
+  first: Count(
+    'number of the oldest entry that is still kept, which with `transitions` can be lower; `total` + 1 if there is none',
+  ),
   visited: Texts('leaf states that it was ever in, as dotted paths'),
   entries: Type.Array(HistoryEntrySchema, described('the page')),
   next: Nullable(Type.String(), 'pass as `cursor` for the next page; null on the last page'),

@@ -171,7 +171,7 @@ const errors = Type.Optional(
 );
 
 const States = Type.Array(Label, { maxItems: STATES_MAX });
-/** Something that an instance took: see `InstanceMove`. */
+/** Something that an instance took: see `ReportedMove`. */
 const MoveSchema = Closed({
   kind: Type.Optional(Type.Enum([...moveKinds])),
   message: Type.Optional(Count),
@@ -191,6 +191,8 @@ const MoveSchema = Closed({
     ),
   ),
   keepsCaller: Type.Optional(Type.Literal(true)),
+  /** Only in ledger format 11 or later. */
+  index: Type.Optional(TaskIndexSchema),
 });
 
 const rejectionFields = {
@@ -276,8 +278,10 @@ export const ChangesSchema = Closed({
   /** Like `cancel`, but after `children` have started and `sends` are stored. */
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
-  /** Tasks without a parent. For each, the task gets a `started` message with the same key. */
-  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause, refusal }))),
+  /** Tasks without a parent. For each, the task gets a `started` message with the same key, unless it is a statechart. `carriedOf` is only for ledger format 11 or later. */
+  starts: Type.Optional(
+    Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause, refusal, carriedOf })),
+  ),
   /** Only in a commit of a source: its new position. The task gets no `started` messages. */
   source: Type.Optional(SourceAdvanceSchema),
   /** A message to a child that has ended is dropped. */
@@ -363,6 +367,8 @@ export const ChangesSchema = Closed({
   index: Type.Optional(TaskIndexSchema),
   /** For the history of a statechart's instance, oldest first. */
   moves: Type.Optional(Type.Array(MoveSchema)),
+  /** The leader also publishes each transition on the task's own subject. Only in ledger format 11 or later. */
+  publishes: Type.Optional(Type.Literal(true)),
   /** The calls in `read` that an actor has ended, for the fleet's counts. */
   calls: Type.Optional(Type.Array(EndedCallSchema)),
   /** The events that calls in `read` have emitted, as JSON texts. */

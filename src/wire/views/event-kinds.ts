@@ -4,11 +4,15 @@ import { eventTable } from '../../domain/fleet/event-table.ts';
 import { unknownText } from '../validation/unknown-name.ts';
 import { DELETED, DEPLOYED, RESTORED } from './landmarks.ts';
 
+/** It follows the `task.saved` that has stored the transition. */
+export const TRANSITIONED = 'task.transitioned';
+
 type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;
-export type EventKind = PublishedKind | 'recovery.completed';
+export type EventKind = PublishedKind | 'recovery.completed' | typeof TRANSITIONED;
 export const eventKinds: readonly EventKind[] = [
   ...Object.values(eventTable).flatMap(({ kind }) => kind ?? []),
   'recovery.completed',
+  TRANSITIONED,
 ];
 type Family<Kind> = Kind extends `${infer Name}.${string}` ? Name : never;
 type Happening<Kind> = Kind extends `${string}.${infer Name}` ? Name : never;
@@ -25,9 +29,13 @@ export function eventPatternOf(text: string, field = 'kind'): EventPattern {
   return patternAmong(eventKinds, text, field) as EventPattern;
 }
 
-/** Like `eventPatternOf`, for the history, which also has deployments, deletions and restores. */
+/** Like `eventPatternOf`, for the history, which has no transitions, but deployments, deletions and restores. */
 export function historyPatternOf(text: string, field = 'kind'): string {
-  return patternAmong([...eventKinds, DEPLOYED, DELETED, RESTORED], text, field);
+  return patternAmong(
+    [...eventKinds.filter((kind) => kind !== TRANSITIONED), DEPLOYED, DELETED, RESTORED],
+    text,
+    field,
+  );
 }
 
 function patternAmong(kinds: readonly string[], text: string, field: string): string {

@@ -1,7 +1,10 @@
 /** What a listener may ask for in the URL. */
 import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
-import { eventQueryOf, type Filtered } from '../../../src/http/events/event-query.ts';
+import type { Filtered } from '../../../src/http/events/event-log.ts';
+import { eventQueryOf as queryAt } from '../../../src/http/events/event-query.ts';
+
+const eventQueryOf = (query) => queryAt(query, 10_000_000);
 
 const event = (kind: string, given: Partial<Filtered> = {}): Filtered => ({
   kind,
@@ -40,6 +43,11 @@ describe('a query for events', () => {
     [{ kind: Array.from({ length: 65 }, () => 'task.due') }, ['kind']],
     [{ type: 'a b', agent: '' }, ['type', 'agent']],
     [{ colour: 'red' }, ['colour']],
+    [{ name: '' }, ['name']],
+    [{ where: '{"a":1}' }, ['where']],
+    [{ type: 'a,b', where: '{"a":1}' }, ['where']],
+    [{ type: 'a', where: '[1]' }, ['where']],
+    [{ type: 'a', where: '{"a":{"near":1}}' }, ['where.a.near']],
   ])('%o is refused for %o', (query, fields) => {
     expect(badFields(query)).toEqual(fields);
   });
@@ -58,6 +66,35 @@ describe('a query for events', () => {
     expect(matches(event('task.due', { type: 'wash' }))).toBe(false);
     expect(matches(event('task.due'))).toBe(false);
     expect(matches(event('leader.elected'))).toBe(true);
+  });
+
+  it('matches whole names, which may contain commas', () => {
+    const { matches } = eventQueryOf({ name: ['a,b', 'c'] });
+    const names = ['a', 'a,b', 'c', undefined];
+    expect(names.filter((name) => matches(event('task.due', { name })))).toEqual(['a,b', 'c']);
+  });
+
+  it.each([
+    [
+      [
+        { site: 'north', seenAt: 1 },
+        { site: 'south', seenAt: 1 },
+      ],
+      true,
+    ],
+    [[null, { site: 'north', seenAt: 1 }], true],
+    [
+      [
+        { site: 'north', seenAt: 9_000_000 },
+        { site: 'south', seenAt: 1 },
+      ],
+      false,
+    ],
+    [[{ site: 'north' }, null], false],
+    [undefined, false],
+  ])('where holds for the former or the new index of %j: %s', (indexes, expected) => {
+    const { matches } = eventQueryOf({ type: 'charger', where: '{"site":"north","seenAt":{"lt":"1h"}}' });
+    expect(matches(event('task.transitioned', { type: 'charger', indexes }))).toBe(expected);
   });
 
   it('matches events about an agent', () => {

@@ -8,10 +8,12 @@ import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { useHistory } from '../machines/history-pages.ts';
+import { OnlyTransitions, showsOnlyTransitions } from '../machines/only-transitions.tsx';
 import type { RunTree } from '../run/run.ts';
 import { CallTrace } from './call-trace.tsx';
 import { waitingCallsOf, type Call } from './calls.ts';
 import { DropCall } from '../run/repairs.tsx';
+import { indexText } from '../../../domain/base/task-index.ts';
 import { argumentText } from '../../../domain/workflows/workflow-outline.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
@@ -36,15 +38,17 @@ function CallList(props: {
   readonly note: string;
   readonly lines: readonly Line[];
   readonly onMore?: false | (() => void);
+  readonly filter?: ComponentChildren;
   readonly action?: ComponentChildren;
 }) {
-  const { title, note, lines, onMore = false, action } = props;
+  const { title, note, lines, onMore = false, filter, action } = props;
   return (
     <section class="region" aria-label={title}>
       <header>
         <h2>{title}</h2>
         <span>{note}</span>
       </header>
+      {filter}
       <ol class="calls">
         {lines.map(({ key, icon, method, argument, whole, remark, when, below }) => (
           <li key={key}>
@@ -173,10 +177,11 @@ export function LatestEvents({ id }: { readonly id: string }) {
   );
 }
 
-export function CallHistory({ id }: { readonly id: string }) {
+/** Only an actor with an index has transitions. */
+export function CallHistory({ id, isIndexed }: { readonly id: string; readonly isIndexed: boolean }) {
   const [length, setLength] = useState(SHOWN);
   const until = time.value === 'past' ? shownAt.value : null;
-  const { data, problem } = useHistory(id, length + 1, until);
+  const { data, problem } = useHistory(id, length + 1, until, isIndexed && showsOnlyTransitions());
   const entries = data?.entries.filter(({ at }) => at <= (until ?? Infinity)) ?? [];
   const dropped = (data?.first ?? 1) - 1;
   return (
@@ -187,13 +192,14 @@ export function CallHistory({ id }: { readonly id: string }) {
         .slice(0, length)
         .map((entry) => ({ ...lineOfEntry(id, entry), below: <CallTrace of={entry} /> }))}
       onMore={length < entries.length && (() => setLength(length + MORE))}
+      filter={isIndexed && <OnlyTransitions />}
     />
   );
 }
 
 function lineOfEntry(
   id: string,
-  { number, call, at, kind, type, data, preview, error }: InstanceEvent,
+  { number, call, at, kind, type, data, preview, error, changed }: InstanceEvent,
 ): Line {
   const line = {
     key: number,
@@ -213,8 +219,11 @@ function lineOfEntry(
     method: type === '' ? null : type,
     argument: argumentText({ value: data, preview }),
     whole: preview && addressOf(`tasks/${id}/history`, { cursor: number + 1, limit: 1 }),
-    remark: error !== undefined && (
-      <span class="bad">{error.message === CALL_DROPPED ? 'dropped' : 'rejected'}</span>
-    ),
+    remark:
+      error === undefined ? (
+        changed !== undefined && <span class="dim">{indexText(changed)}</span>
+      ) : (
+        <span class="bad">{error.message === CALL_DROPPED ? 'dropped' : 'rejected'}</span>
+      ),
   };
 }

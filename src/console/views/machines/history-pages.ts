@@ -13,22 +13,32 @@ export function readHistory(path: string, query: Query, abort: AbortSignal): Pro
   return read<InstanceHistory>(path, { ...query, at: null }, abort);
 }
 
-/** The latest entries, newest first: at least `length` of them up to the time `until`, if that many are kept. */
+/** The latest entries, newest first: at least `length` of them up to the time `until`, if that many are kept. With `transitions`, only those. */
 export function useHistory(
   id: string | null,
   length: number,
   until: number | null,
+  transitions = false,
 ): Fetched<InstanceHistory> {
-  const known = useMemo(() => ({ history: null as InstanceHistory | null }), [id]);
+  const known = useMemo(() => ({ history: null as InstanceHistory | null }), [id, transitions]);
   const reader = async (path: string, _: Query, abort: AbortSignal): Promise<InstanceHistory> => {
     const page = (query: Query) =>
-      readHistory(path, { limit: HISTORY_PAGE, preview: OUTLINE_PREVIEW_LENGTH, ...query }, abort);
+      readHistory(
+        path,
+        {
+          limit: HISTORY_PAGE,
+          preview: OUTLINE_PREVIEW_LENGTH,
+          ...(transitions && { transitions }),
+          ...query,
+        },
+        abort,
+      );
     const before = known.history;
     const news = before === null ? null : await page({ order: 'oldest', cursor: before.total });
     let history =
       before === null || news?.next_cursor !== null
         ? await page({})
-        : news.entries.length === 0
+        : news.total === before.total
           ? before
           : {
               ...news,
@@ -44,7 +54,7 @@ export function useHistory(
     return (known.history = history);
   };
   const path = id === null ? null : `tasks/${encodeURIComponent(id)}/history`;
-  const { data, problem } = useFetched<InstanceHistory>(path, { length, until }, { reader });
-  const last = useLast(data && { id, data });
-  return { data: last?.id === id ? last.data : null, problem };
+  const { data, problem } = useFetched<InstanceHistory>(path, { length, until, transitions }, { reader });
+  const last = useLast(data && { id, transitions, data });
+  return { data: last?.id === id && last.transitions === transitions ? last.data : null, problem };
 }

@@ -1,5 +1,6 @@
 /** The events that an instance has taken, beside its chart. The selected one shows its data. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { indexText } from '../../../domain/base/task-index.ts';
 import type { InstanceEvent, InstanceHistory } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { count, plural } from '../../parts/wording.ts';
@@ -9,6 +10,7 @@ import type { Diagram } from './diagram.ts';
 import { EventData } from './event-data.tsx';
 import { eventName, noMoveOf } from './event-names.ts';
 import { moveOf } from './instance.ts';
+import { OnlyTransitions, showsOnlyTransitions } from './only-transitions.tsx';
 import { causeOf } from './lit.ts';
 import { Change, Section, timeOf } from './machine-aside.tsx';
 
@@ -40,8 +42,12 @@ export function History({ task, diagram, history, events, length, selected, onMo
     box.scrollTop = Math.min(item.offsetTop, Math.max(box.scrollTop, least));
   }, [selected?.number]);
   const earlier = (shown.at(-1)?.number ?? history.first) - history.first;
+  const isFiltered = showsOnlyTransitions();
+  const hasMore = isFiltered ? shown.length < events.length || history.next_cursor !== null : earlier > 0;
+  const title = isFiltered ? 'newest first' : `${plural(events[0]?.number ?? 0, 'event')}, newest first`;
   return (
-    <Section title="History" extra={<span>{plural(events[0]?.number ?? 0, 'event')}, newest first</span>}>
+    <Section title="History" extra={<span>{title}</span>}>
+      <OnlyTransitions />
       <ol class="steps history" ref={list}>
         {shown.map((event) => (
           <li
@@ -62,18 +68,19 @@ export function History({ task, diagram, history, events, length, selected, onMo
                 ) : (
                   <Change diagram={diagram} of={event} />
                 )}
+                {event.changed !== undefined && ` · ${indexText(event.changed)}`}
               </small>
             </button>
             {event === selected && <EventData task={task} of={event} />}
           </li>
         ))}
       </ol>
-      {earlier > 0 && (
+      {hasMore && (
         <button class="inline" onClick={onMore}>
-          Show earlier ({count(earlier)})
+          Show earlier{!isFiltered && ` (${count(earlier)})`}
         </button>
       )}
-      {earlier === 0 && history.first > 1 && (
+      {!hasMore && history.first > 1 && (
         <p class="dim">
           {plural(history.first - 1, 'earlier event is', 'earlier events are')} no longer kept.
         </p>

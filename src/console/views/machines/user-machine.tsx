@@ -15,6 +15,7 @@ import { InstanceAside, timeLeft } from './instance-aside.tsx';
 import { useLast } from './last.ts';
 import { labelsOf, Offers, Section, SelectedState, timeOf } from './machine-aside.tsx';
 import { OFFERED } from './offers.ts';
+import { showsOnlyTransitions } from './only-transitions.tsx';
 import { routeIdOf } from './route-id.ts';
 import { PausesOfType } from '../../parts/pausing.tsx';
 
@@ -51,7 +52,12 @@ export function UserMachine({ type }: { readonly type: string }) {
   const instance = useMemo(() => shape && instanceOf(saved, shape), [saved, shape]);
   const [length, setLength] = useState(LISTED);
   const until = at.value === null ? null : (overview.value?.at ?? null);
-  const { data: history, problem: noHistory } = useHistory(of, Math.max(length, HISTORY_PAGE), until);
+  const { data: history, problem: noHistory } = useHistory(
+    of,
+    Math.max(length, HISTORY_PAGE),
+    until,
+    showsOnlyTransitions(),
+  );
   const events = useMemo(
     () => history?.entries.filter((each) => each.at <= (until ?? Infinity)) ?? [],
     [history, until],

@@ -118,7 +118,7 @@ export function RunPage({ id }: { readonly id: string }) {
             <div>
               <WaitingCalls run={run} />
               <Reminders run={run} />
-              <CallHistory id={task.task_id} />
+              <CallHistory id={task.task_id} isIndexed={task.index !== undefined} />
             </div>
           </div>
         ) : (

@@ -156,6 +156,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
         given({ request: requestFrom(id, send.request.key), cancellable: send.request.cancellable })),
     })),
     ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
+    ...(changes.publishes && { publishes: changes.publishes }),
     ...(payload !== undefined && { successor: { payload } }),
     ...given({
       cleanupMs,

@@ -18,7 +18,7 @@ import {
 } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
-import type { EventKind } from '../../../wire/views/event-kinds.ts';
+import { TRANSITIONED, type EventKind } from '../../../wire/views/event-kinds.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { attemptOf, Recoveries } from './recoveries.ts';
 import { masked } from '../../../wire/encoding/error-credentials.ts';
@@ -26,6 +26,8 @@ import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { previewInPlaceOf } from '../views/previews.ts';
 import { hasAllowList, publicFieldsOfProposal, withPublicFields } from './public-fields.ts';
+import { transitionsOf } from '../../../domain/workflows/transitions.ts';
+import type { IndexValues } from '../../../domain/base/task-index.ts';
 import { noteOf } from '../../../domain/workflows/stored-waits.ts';
 
 /** A public event. Its index is its position in the list that `tell` returns. */
@@ -38,6 +40,10 @@ export interface PublicEvent {
   readonly agent: string | null;
   /** The task's type, or null if the event is not about a task or the task has been dropped. */
   readonly type: string | null;
+  /** The task's name, if it has one. */
+  readonly name?: string | undefined;
+  /** Only of a transition: it also goes to the task's own subject. */
+  readonly publishes?: true | undefined;
 }
 
 type TaskEvent = EventAbout<'task'>;
@@ -55,7 +61,7 @@ export class PublicEvents {
 
   /**
    * Returns the entry's public events in order, possibly none. A task event whose kind `isHeard` rejects is replaced by null,
-   * which preserves the indexes.
+   * which preserves the indexes. A transition that goes to its task's own subject is never replaced.
    */
   tell(entry: Entry): PublicEvent[];
   tell(entry: Entry, isHeard: (kind: EventKind) => boolean): (PublicEvent | null)[];
@@ -64,6 +70,10 @@ export class PublicEvents {
     for (const event of entry.events) {
       if (isOfTask(event) && !isHeard(event.type)) told.push(null);
       else this.#tellEvent(event, entry, told);
+      if (event.type === 'task.saved' && event.places !== undefined) {
+        if (event.publishes === true || isHeard(TRANSITIONED)) tellTransitions(event, this.#state(), told);
+        else for (let i = 1; i < event.places.length; i += 1) told.push(null);
+      }
       const recovery = this.#recoveries.observe(event, entry.at);
       if (recovery !== null)
         told.push({ kind: 'recovery.completed', item: { ...recovery }, agent: recovery.agent, type: null });
@@ -142,20 +152,48 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
     if (parent !== undefined) item['parent'] = parent.id;
     if (event.predecessor !== undefined) item['predecessor'] = event.predecessor;
     if (options?.name !== undefined) item['name'] = options.name;
-    return { kind, item, agent: null, type };
+    return { kind, item, agent: null, type, name: options?.name };
   }
   const task = state.tasks.get(event.id);
   const type = task?.spec.type ?? null;
+  const name = task?.spec.options?.name;
   if (isOutcome(event)) {
     const item = Object.assign(outcomeOf(event, { task, at, format: 'json' }), { type });
-    return { kind, item, agent: item.agent, type };
+    return { kind, item, agent: item.agent, type, name };
   }
   const agent = agentOf(event, task);
   const item = withPublicFields({ type }, event);
   if (kind === 'task.saved') addSummary(item, event);
   if (kind === 'task.suspended' && event.waits !== undefined) item['note'] = noteOf(event);
   if (agent !== null) item['agent'] = agent;
-  return { kind, item, agent, type };
+  return { kind, item, agent, type, name };
+}
+
+function tellTransitions(
+  event: EventOf<'task.saved'>,
+  state: FleetState,
+  told: (PublicEvent | null)[],
+): void {
+  const { id, places = [], publishes } = event;
+  const task = state.tasks.get(id);
+  const [type, name, agent] = [task?.spec.type ?? null, task?.spec.options?.name, agentOf(event, task)];
+  for (const { from, to, formerIndex, index } of transitionsOf(places)) {
+    const item = {
+      id,
+      type,
+      name: name ?? null,
+      from,
+      to,
+      formerIndex: unlessEmpty(formerIndex),
+      index: unlessEmpty(index),
+      agent,
+    };
+    told.push({ kind: TRANSITIONED, item, agent, type, name, publishes });
+  }
+}
+
+function unlessEmpty(values: IndexValues): IndexValues | null {
+  return Object.keys(values).length === 0 ? null : values;
 }
 
 /** Saved values and messages may be large, so the item only names and counts them. */

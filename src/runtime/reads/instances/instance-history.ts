@@ -5,7 +5,8 @@ import type { Task } from '../../../domain/base/state.ts';
 import type { StoredValue } from '../../../domain/base/stored-value.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { logRangeOf } from '../../../domain/values/logs.ts';
-import { partsOfItem } from '../../../domain/workflows/history.ts';
+import { isTransition, partsOfItem } from '../../../domain/workflows/history.ts';
+import { originalOf, searchedUpTo, type NumberedItem } from '../../../domain/workflows/kept-transitions.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { masked } from '../../../wire/encoding/error-credentials.ts';
 import { encodedFor, fromJsonText, toJsonText } from '../../../wire/encoding/json-text.ts';
@@ -31,27 +32,43 @@ export function historyPage(
   cold: ColdReader,
   cut: Cut,
 ): InstanceHistory {
-  const { order = 'newest', limit = HISTORY_PAGE_DEFAULT, cursor, preview } = query;
+  const { order = 'newest', limit = HISTORY_PAGE_DEFAULT, cursor, preview, transitions } = query;
   if (cursor !== undefined && !/^\d{1,15}$/.test(cursor))
     throw invalidField('cursor', 'must be the number of an entry');
-  const { first, end } = logRangeOf(task, 'history');
+  const kept = logRangeOf(task, 'history');
+  const copied = transitions === true ? copiedPartOf(task, cold, kept.first) : null;
+  const [first, end] = [Math.min(kept.first, copied?.items[0]?.number ?? Infinity), kept.end];
   const isOldest = order === 'oldest';
   // The items from `low` to before `high` remain. An entry's number is one more than its item's.
   let low = isOldest ? Math.max(first, Number(cursor ?? 0)) : first;
   let high = isOldest ? end : Math.min(end, Number(cursor ?? Infinity) - 1);
-  const items: { readonly number: number; readonly text: string }[] = [];
+  const items: NumberedItem[] = [];
   for (let length = 0; low < high && items.length < limit && length < PAGE_LENGTH_MAX;) {
-    const count = Math.min(READ_COUNT, limit - items.length, high - low);
-    const read = cold.log(task, 'history', isOldest ? low : high - count, count);
+    const next = isOldest ? low : high - 1;
+    const isCopied = copied !== null && next >= copied.low && next < copied.high;
+    const count = isCopied
+      ? Math.min(high, copied.high) - Math.max(low, copied.low)
+      : Math.min(
+          READ_COUNT,
+          copied === null ? limit - items.length : distanceTo(copied, next, isOldest),
+          high - low,
+        );
+    const from = isOldest ? low : high - count;
+    const read = isCopied
+      ? copied.items.filter(({ number }) => number >= from && number < from + count)
+      : cold.log(task, 'history', from, count);
     if (cold.hasMissed) break;
-    items.push(...(isOldest ? read : read.toReversed()));
+    const wanted = copied === null || isCopied ? read : read.filter(({ text }) => isTransition(text));
+    items.push(...(isOldest ? wanted : wanted.toReversed()));
     for (const { text } of read) length += text.length;
     if (isOldest) low += count;
     else high -= count;
   }
   const input = (): StoredValue | null => cold.whole(task).spec.payload;
-  const entries = cut(items.map(({ number, text }) => entryOf(number + 1, text, input, preview)));
-  const hasMore = low < high || entries.length < items.length;
+  const entries = cut(
+    items.slice(0, limit).map(({ number, text }) => entryOf(number + 1, text, input, preview)),
+  );
+  const reached = entries.length < items.length ? (entries.at(-1)?.number ?? 0) : isOldest ? low : high + 1;
   return {
     id: task.spec.id,
     ...(kindOf(task) === 'actor' && { isActor: true }),
@@ -59,8 +76,28 @@ export function historyPage(
     first: first + 1,
     visited: task.durable?.visited ?? [],
     entries,
-    next: hasMore ? String(entries.at(-1)?.number ?? 0) : null,
+    next: low < high || entries.length < items.length ? String(reached) : null,
   };
+}
+
+/** `items` are all transitions among the history's items from `low` to before `high`, so those need not be searched. */
+interface CopiedPart {
+  readonly items: readonly NumberedItem[];
+  readonly low: number;
+  readonly high: number;
+}
+
+function copiedPartOf(task: Task, cold: ColdReader, firstKept: number): CopiedPart {
+  const items = cold.log(task, 'transitions').map(({ text }) => originalOf(text));
+  const high = Math.max(searchedUpTo(task), firstKept);
+  const hasAll = logRangeOf(task, 'transitions').first === 0;
+  return { items, low: hasAll ? 0 : (items[0]?.number ?? high), high };
+}
+
+/** How many items can be read from `next` on before the copied part begins. */
+function distanceTo({ low, high }: CopiedPart, next: number, isOldest: boolean): number {
+  if (isOldest) return next < low ? low - next : Infinity;
+  return next >= high ? next + 1 - high : Infinity;
 }
 
 function entryOf(
@@ -71,11 +108,11 @@ function entryOf(
 ): HistoryEntry {
   const { head, data } = partsOfItem(item);
   const [at, kind, type, from, to, details = {}] = head;
-  const { isIgnored = false, isWrapped, bytes, error, call, sender, as, hasMoreSteps } = details;
+  const { isIgnored = false, isWrapped, bytes, error, call, sender, as, hasMoreSteps, changed } = details;
   const caller = as === undefined ? undefined : (JSON.parse(as) as unknown);
   const steps = details.steps?.map(([name, status, tookMs = null]) => ({ name, status, tookMs }));
   const isRefused = (isIgnored && kind === 'event' && error !== undefined) || undefined;
-  const optional = given({ isRefused, error, call, sender, caller, steps, hasMoreSteps });
+  const optional = given({ changed, isRefused, error, call, sender, caller, steps, hasMoreSteps });
   const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...optional };
   if (bytes !== undefined)
     return { ...entry, data: null, preview: { text: firstCharacters(data, length), bytes } };

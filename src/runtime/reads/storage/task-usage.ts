@@ -1,5 +1,5 @@
 /** Divides the bytes of one task among the kinds of data. The parts add up to what the fleet's totals count for the task. */
-import { outputBytes, taskBytes, valueBytes } from '../../../domain/base/bytes.ts';
+import { logBytes, outputBytes, taskBytes, valueBytes } from '../../../domain/base/bytes.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { zeroFor } from '../../../domain/base/statuses.ts';
 import { storedBytes } from '../../../domain/base/stored-bytes.ts';
@@ -31,6 +31,7 @@ const kindOfSegment: Readonly<Record<Segment['kind'], DataKind>> = {
   state: 'saved',
   payload: 'payload',
   history: 'history',
+  transitions: 'history',
   output: 'output',
   events: 'history',
 };
@@ -62,7 +63,7 @@ function inMemory(task: Task): BytesByKind {
     result: unlessMoved(result),
     saved: savedBytes - movedBytes - endBytes,
     messages: sentBytes + endBytes,
-    history: (logs?.history?.bytes ?? 0) + (logs?.events?.bytes ?? 0),
+    history: logBytes(task) - (logs?.output?.bytes ?? 0),
     output: (logs?.output?.bytes ?? 0) + outputBytes(output),
     record: 0,
   };

@@ -41,6 +41,7 @@ const rules: Rules = {
   states: latest,
   index: latest,
   moves: joined,
+  publishes: latest,
   calls: joined,
   emitted: joined,
   chart: latest,
