@@ -12,6 +12,8 @@ export default defineConfig([
       ...programsIn('examples/guides'),
       'examples/chat/agent.ts',
       'examples/chat/server.ts',
+      'examples/devices/agent.ts',
+      'examples/devices/hardware.ts',
       'examples/threat-hunt/main.ts',
       'examples/threat-hunt/agent.ts',
       'examples/threat-hunt/assassin.ts',

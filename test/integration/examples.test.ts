@@ -47,8 +47,7 @@ test('the docs index says how to run each example, and each is run here or in th
   const index = textOf('docs/README.md');
   for (const name of programs) {
     expect(index).toContain(`node dist/examples/${name}.js`);
-    // test/sources/example.test.ts runs this one, which does not end by itself.
-    if (name !== 'devices') expect(own).toContain(`outputOf('${name}'`);
+    expect(own).toContain(`outputOf('${name}'`);
   }
 });
 
