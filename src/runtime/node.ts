@@ -14,6 +14,7 @@ import { Inspector } from './messaging/inspector.ts';
 import { DirectiveWatch } from './heartbeats/directive-watch.ts';
 import { Rejections } from './messaging/rejections.ts';
 import { Roster } from './heartbeats/roster.ts';
+import { holdsKey } from '../domain/base/key-ids.ts';
 import { AttemptCounts } from './agent/attempts/attempt-counts.ts';
 import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/membership/heartbeat.ts';
@@ -59,7 +60,7 @@ export class FleetNode {
   #shared: Shared;
   readonly #bus: Subscription;
   readonly #impairment: Subscription;
-  readonly #counts = new AttemptCounts();
+  readonly #counts: AttemptCounts;
   /** Opened on the first join. */
   #discovery: Subscription | null = null;
   #profile: OwnProfile;
@@ -81,6 +82,7 @@ export class FleetNode {
     this.#options = options;
     const { ports, log, profile } = options;
     this.id = options.id;
+    this.#counts = new AttemptCounts({ isPrivate: holdsKey(given.ports.bus.sealing?.keyIds) });
     const incarnation = ports.random.id() as Incarnation;
     this.#profile = profile;
     const rejections = new Rejections(ports.clock, log);

@@ -33,6 +33,16 @@ export const messages: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a leader with an encryption key puts the name of a task into a subject',
+    file: 'src/runtime/leader/dispatch/feed.ts',
+    find: ' || holdsKey(this.#bus.sealing?.keyIds)',
+    replace: '',
+    tests: of(
+      'sealing/keys-of-fleets',
+      'a process with a key shows none in subjects or statistics, even for an agent without one',
+    ),
+  },
+  {
     breaks: 'a due timer overtakes an event that was stored before it',
     file: 'src/machines/agenda.ts',
     find: 'timer.at <= (message?.at ?? knownUntil)',

@@ -324,3 +324,46 @@ test.each([
   );
   await expect(join('bob', [OLD])).rejects.toMatchObject({ code: 'LEDGER_BROKEN' });
 });
+
+describe('names of types and tasks', () => {
+  const van = defineActor('van', {
+    state: () => ({ site: 'depot' }),
+    methods: { drive: ({ state }, site) => void (state.site = site) },
+    index: { site: ({ site }) => site },
+    publish: true,
+  });
+
+  test('an agent with a key refuses a type with publish', async () => {
+    const { join } = stage();
+    for (const keys of [[OLD], ['unsealed', OLD]])
+      await expect(join('ada', keys, { tasks: [van.handle()] })).rejects.toMatchObject({
+        code: 'INVALID',
+        fields: [{ field: 'tasks' }],
+      });
+  });
+
+  test('a process with a key shows none in subjects or statistics, even for an agent without one', async () => {
+    const { join, world, pass } = stage();
+    const { fleet } = await join('ada', ['unsealed', OLD]);
+    await join('bob', ['unsealed'], { electable: false, tasks: [van.handle()] });
+    const { bus } = world.host('stranger').ports('default');
+    const [seen, heard] = [[], []];
+    bus.subscribe('conclave.default.event.task.transitioned.>', ({ subject }) => seen.push(subject));
+    fleet.onEvent('task.transitioned', ({ name }) => heard.push(name));
+    await fleet.actor(van, 'alice').call('drive', 'north');
+    await fleet.actor(tally, 'one').call('add', 1);
+    const asked = {
+      subject: '$SRV.STATS.conclave-agent-default.ada',
+      data: new Uint8Array(),
+      timeoutMs: 1_000,
+    };
+    const replies = [];
+    bus.request(asked, (reply) => replies.push(reply));
+    await pass(1_000);
+    expect([seen, heard]).toEqual([[], ['alice', 'alice']]);
+    expect(JSON.parse(Buffer.from(replies[0].data).toString()).endpoints).toMatchObject([
+      { name: 'status' },
+      { name: 'all', num_requests: 1 },
+    ]);
+  });
+});

@@ -26,3 +26,8 @@ export function refusedForKey(keyIds: readonly string[]): Problem {
       : `the fleet accepts only requests with these encryption keys: ${keyIds.join(', ')}; put one of them first in encryptionKeys or CONCLAVE_ENCRYPTION_KEYS`;
   return { ...problem('NO_KEY', message), isLasting: true };
 }
+
+/** Whether a process with these ids in its list has any key, and so must keep users' names out of what NATS can read. */
+export function holdsKey(keyIds: readonly string[] | undefined): boolean {
+  return keyIds?.some((id) => id !== UNSEALED) === true;
+}

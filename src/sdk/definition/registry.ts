@@ -1,5 +1,6 @@
 /** An agent's bindings by type and version, and what it tells the fleet about them. */
-import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import { holdsKey } from '../../domain/base/key-ids.ts';
 import type { OwnProfile } from '../../domain/base/slots.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { AnnouncedSource } from '../../domain/base/source.ts';
@@ -176,4 +177,15 @@ function jsonSchemasOf(named: Iterable<readonly [string, StandardSchema | null]>
     return json === undefined ? [] : [[name, json] as const];
   });
   return unlessEmpty(Object.fromEntries(converted));
+}
+
+/** Throws `INVALID` for an agent that has a key, and a type with `publish`. */
+export function checkPublishForKey(tasks: Listed, keyIds: readonly string[] | undefined): void {
+  if (!holdsKey(keyIds)) return;
+  for (const [type, versions] of registryOf(tasks))
+    if (versions.some(({ definition: { options = {} } }) => 'publish' in options && options.publish === true))
+      throw invalidField(
+        'tasks',
+        `has the type ${type} with publish, whose subjects would show names to NATS despite the encryption key; remove publish, and follow the event task.transitioned`,
+      );
 }
