@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { documents, root, textOf } from '../../support/docs.ts';
 
 /** Hundreds of links lead to some pages, so each text is searched for headings only once. */
@@ -9,6 +10,12 @@ const anchorsByPath = new Map<string, Set<string>>();
 
 test.each(documents)('%s has no broken link or path', (path) => {
   expect(deadIn(path, textOf(path))).toEqual([]);
+});
+
+test('each alert links to what to do about it', () => {
+  const { groups } = parse(textOf('infra/prometheus/alerts.yml'));
+  const links = groups.flatMap(({ rules }) => rules.map(({ annotations }) => `[](${annotations.runbook})`));
+  expect(deadIn('README.md', links.join(' '))).toEqual([]);
 });
 
 describe('the link checker', () => {
