@@ -48,8 +48,8 @@ export const sources: readonly Mutant[] = [
   {
     breaks: 'timers wait for a source that waits for them to make room in the fleet',
     file: 'src/domain/fleet/source-holds.ts',
-    find: '(this.#lacksRoom(source) ? Infinity : until)',
-    replace: 'until',
+    find: '!this.#lacksRoom(source)',
+    replace: 'true',
     tests: timeouts('no timer waits for a source that lacks room in the fleet'),
   },
   {

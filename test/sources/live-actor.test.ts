@@ -38,7 +38,7 @@ function randomMachine(below, isBroken = () => false) {
   });
 }
 
-const seeds = range(1, Number(process.env['SEEDS'] ?? 1));
+const seeds = [5, ...range(6, 5 + Number(process.env['SEEDS'] ?? 0))];
 
 test.each(seeds)('each instance goes through the states of a live actor (seed %i)', async (seed) => {
   const dice = (random) => (count) => Math.floor(random.next() * count);

@@ -13,7 +13,7 @@ const FULL = 190;
 const settings = { payloadBytesMax: 32_000, entryBytesMax: 50_000 };
 
 /** The meter `bad` has failed at its first message, and more have been published than it can take. */
-async function withFailedMeter(silenceMs?: number) {
+async function withFailedMeter({ silenceMs, reminderMs } = {}) {
   const bug = { isThere: true };
   const add = assign(({ context, event }) => {
     if (event.n === 1 && bug.isThere) throw new Error('a bug');
@@ -36,6 +36,8 @@ async function withFailedMeter(silenceMs?: number) {
     }));
   const site = await sourceSite({ tasks: [meter.handle()], settings });
   const reader = await site.reader({ route });
+  if (reminderMs !== undefined)
+    await site.fleet.named(meter, 'bad').send({ type: 'remind' }, { orStart: {}, delayMs: reminderMs });
   site.publish(range(1, FULL), 'bad');
   site.publish([1_000], 'good');
   await site.reaches(FULL + 1);
@@ -112,7 +114,7 @@ test('passed messages that the stream drops are reported on their recipient, and
 });
 
 test('the timers of a passed recipient wait for its messages', async () => {
-  const site = await withFailedMeter(20_000);
+  const site = await withFailedMeter({ silenceMs: 20_000 });
   for (const n of [1, 2, 3]) {
     await site.pass(10_000);
     site.publish([FULL + n], 'bad');
@@ -135,8 +137,12 @@ test('a seek keeps the passed messages before its position, and reads the others
   expect(await site.got('bad')).toEqual(range(1, FULL));
 });
 
-test('a source passes no more than the stated number of recipients', async () => {
-  const site = await withFailedMeter();
+test('a source passes no more than the stated number of recipients, and writes nothing for their timers', async () => {
+  const site = await withFailedMeter({ reminderMs: 10_000 });
+  await site.pass(12_000);
+  const { length } = site.entries;
+  await site.pass(5_000);
+  expect([site.entries.length, site.events('message.released')]).toEqual([length, []]);
   const send = { to: { type: 'meter', name: 'bad' }, routed: { source: 'readings', sequence: 999, at: 0 } };
   const deliveredBeside = (count) => {
     const passed = range(1, count).map((n) => ({ ...site.source().passed[0], key: `other ${n}` }));

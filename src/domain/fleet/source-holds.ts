@@ -151,7 +151,7 @@ export class SourceHolds {
       deliveries: readonly SourceDelivery[],
       count: number,
     ): void => {
-      const source = deliveries.filter((each) => each.until < dueAt && !this.#lacksRoom(each.source));
+      const source = deliveries.filter((each) => each.until < dueAt && this.#counts(each));
       for (const name of new Set(source.map((each) => each.source)))
         holds.push({ source: name, type, task, dueAt, count });
     };
@@ -181,7 +181,11 @@ export class SourceHolds {
   }
 
   #earliestOf(deliveries: readonly SourceDelivery[]): number {
-    return Math.min(...deliveries.map(({ source, until }) => (this.#lacksRoom(source) ? Infinity : until)));
+    return Math.min(...deliveries.filter((each) => this.#counts(each)).map(({ until }) => until));
+  }
+
+  #counts({ source, isDelayed }: SourceDelivery): boolean {
+    return isDelayed === true || !this.#lacksRoom(source);
   }
 
   /** The task of a timer that a message could make needless. */

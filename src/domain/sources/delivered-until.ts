@@ -13,6 +13,8 @@ import type { PassedRecipient, StoredSource } from './sources-model.ts';
 export interface SourceDelivery {
   readonly source: string;
   readonly until: number;
+  /** The next message is in the task's backlog, and so needs no more room in the fleet. */
+  readonly isDelayed?: true;
 }
 
 /** What a source has yet to deliver counts as published no earlier than this. */
@@ -39,7 +41,7 @@ export function deliveriesToTask(state: FleetState, { spec }: Task): SourceDeliv
   const delayed = deliveries.length === 0 ? undefined : backlogAt(state, { id: spec.id })?.messages;
   for (const { source } of deliveries.slice()) {
     const until = delayed?.find(({ routed }) => routed?.source === source)?.routed?.at;
-    if (until !== undefined) deliveries.push({ source, until });
+    if (until !== undefined) deliveries.push({ source, until, isDelayed: true });
   }
   return deliveries;
 }

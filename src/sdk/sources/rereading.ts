@@ -8,7 +8,7 @@ import type { Address } from '../../domain/base/request-fields.ts';
 import { addressText } from '../../domain/messages/messages-model.ts';
 import { refusalFields } from '../../domain/sources/source-problems.ts';
 import type { SourceCommit } from '../../domain/sources/sources-model.ts';
-import type { StreamMessage, StreamReader } from '../../ports.ts';
+import type { StreamMessage, StreamReader, StreamTrouble } from '../../ports.ts';
 import { BATCH_MESSAGES_MAX, batchOf, type Routed } from './batches.ts';
 import type { SourceCondition, SourceRun } from './condition.ts';
 import type { StreamCursor } from './cursor.ts';
@@ -17,6 +17,8 @@ import { effectsOf, type Effects } from './route.ts';
 /** The longest that the ordinary reading waits for its turn, apart from one request. */
 const TURN_MS = 250;
 const PAUSE_MS = 1_000;
+/** An election in JetStream fails fewer reads in a row. */
+const QUIET_TROUBLES = 10;
 
 interface Parts {
   readonly run: SourceRun;
@@ -37,6 +39,8 @@ export class Rereading {
   #scanned: number;
   #batchSize = BATCH_MESSAGES_MAX;
   #pausedUntil = 0;
+  #troubles = 0;
+  #hasWarned = false;
 
   constructor(parts: Parts) {
     const { passed = [] } = parts.run.stored;
@@ -69,10 +73,12 @@ export class Rereading {
     reader.hurry();
     const batch = await reader.read(this.#scanned);
     const stream = await reader.describe();
+    if (batch.kind === 'trouble') this.#noteTrouble(batch);
     if (batch.kind === 'trouble' || stream.kind === 'trouble' || !cursor.isSameStream(stream)) {
       this.#pause();
       return;
     }
+    this.#troubles = 0;
     const scanned = Math.min(position, batch.scanned);
     if (scanned <= this.#scanned) this.#pause();
     for (const message of batch.messages) if (message.sequence <= scanned) await this.#route(message);
@@ -111,6 +117,17 @@ export class Rereading {
     else if (field === refusalFields.moved) this.#parts.condition.handBack();
     else if (count === 1 && (code === 'INVALID' || code === 'TOO_LARGE')) this.#routed.shift();
     else if (count <= 1 || errorKinds[code].isRetryable) this.#pause();
+  }
+
+  /** The ordinary reading may work meanwhile, as on a stream that allows only one consumer. */
+  #noteTrouble({ text }: StreamTrouble): void {
+    this.#troubles += 1;
+    if (this.#troubles < QUIET_TROUBLES || this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#parts.condition.caution({
+      text: `the passed messages could not be read again: ${text}`,
+      remedy: 'check with `nats stream info` that the stream allows a second consumer',
+    });
   }
 
   #pause(): void {
