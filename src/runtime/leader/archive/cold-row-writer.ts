@@ -2,14 +2,14 @@
  * Moves idle tasks out of the state, as rows of the archive. The mover decides when. Tasks that have gone to segments instead, because their
  * batch was too small for a block or the fleet did not make rows yet, are read back and converted once there are enough of them.
  */
-import type { Coroutine } from '../../../coroutine.ts';
-import { coolsEagerly, makesColdRows, SHORT_STAY_MS, stayMsOf } from '../../../domain/archive/mode.ts';
+import { attempt, type Coroutine } from '../../../coroutine.ts';
+import { coolsEagerly, makesColdRows, SHORT_STAY_MS } from '../../../domain/archive/mode.ts';
 import { taskRecalledBy } from '../../../domain/archive/moved-tasks.ts';
 import type { ColdRow } from '../../../domain/archive/rows.ts';
 import { taskBytes } from '../../../domain/base/bytes.ts';
 import { taskOf, type LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import type { Task } from '../../../domain/base/state.ts';
+import { currentAttempt, type Task } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { areAlike } from '../../../domain/checks/state-hash.ts';
 import { mayBeColdRow } from '../../../domain/fleet/cold-obstacles.ts';
@@ -24,20 +24,33 @@ import { groupsOf, recordBlock } from './block-events.ts';
 import { WAKING_LEAD_MS } from './cold-waker.ts';
 import type { Leaving } from './row-source.ts';
 import { readWhole } from './whole-runs.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../lib/duration.ts';
 
-/** A recall writes the whole row to the ledger, and the next move rewrites it. Segments cost less for a larger task. */
+/**
+ * A recall writes the whole row to the ledger, and the next move rewrites it. Segments cost less for a larger task, unless it is rarely
+ * woken.
+ */
 const TASK_BYTES_MAX = 8_192;
+const LONG_IDLE = { ms: HOUR_MS, taskBytesMax: 28_672 };
 /** Fewer rows would leave their block mostly empty. */
 const BATCH_MIN = 64;
+/** The tasks that one conversion examines and moves. The pause after it leaves the leader time for requests. */
 const CONVERSIONS_AT_ONCE = 512;
+const CONVERSION_PAUSE_MS = 50;
+const CONVERSION_RETRY_MS = 5_000;
 
 export class ColdRowWriter {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #archive: ArchiveStore;
   readonly #cold: ColdReader;
-  /** The tasks that may be converted, with the ledger time from which they may, earliest first. Null until the fleet makes rows. */
-  #waiting: Map<TaskId, number> | null = null;
+  /** The tasks that may be converted, with the ledger time from which they may, earliest first. */
+  readonly #waiting = new Map<TaskId, number>();
+  /** What the latest scan has found, and is yet to be examined. Scans repeat, since a task can become fit for a row without an event. */
+  #scanned: StoredTask[] = [];
+  /** Both are ledger times. */
+  #scanAt = -Infinity;
+  #pausedUntil = -Infinity;
   /** No row could be made of these, so they go to segments next. */
   readonly #unfit = new Set<TaskId>();
 
@@ -53,13 +66,11 @@ export class ColdRowWriter {
     return this.#isEager ? 1 : BATCH_MIN;
   }
 
-  /** Ledger time at which `convert` has a batch, or null. */
-  get nextAt(): number | null {
-    if (!this.#isOn) return null;
-    const waiting = (this.#waiting ??= this.#scan());
-    if (waiting.size < (this.#isEager ? 1 : CONVERSIONS_AT_ONCE)) return null;
-    const [first = null] = waiting.values();
-    return first;
+  /** Ledger time at which `convert` has work, or infinity. */
+  get nextAt(): number {
+    if (!this.#isOn) return Infinity;
+    const examineAt = this.#scanned.length > 0 ? -Infinity : this.#scanAt;
+    return Math.max(this.#pausedUntil, Math.min(examineAt, this.#batchAt));
   }
 
   /** Whether the task may become a row now. */
@@ -69,31 +80,23 @@ export class ColdRowWriter {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (this.#waiting === null) return;
     if (event.type === 'segments.written') for (const { id } of event.tasks) this.#note(id, 0);
     else if (this.#isEager) this.#note(taskRecalledBy(event) ?? taskOf(event), SHORT_STAY_MS);
   }
 
-  /** Converts one batch, if one is due. Throws `Abandoned`. */
+  /** Does the next part of the conversion, if that is due. Its failure holds up no other move. */
   *convert(): Coroutine<void> {
-    const [waiting, now] = [this.#waiting, this.#leader.options.ledgerNow()];
-    if (waiting === null || (this.nextAt ?? Infinity) > now) return;
-    const ids: TaskId[] = [];
-    for (const [id, from] of waiting) {
-      if (from > now || ids.length === CONVERSIONS_AT_ONCE) break;
-      ids.push(id);
-    }
-    for (const id of ids) waiting.delete(id);
-    let isMoved = false;
-    try {
-      yield* this.move(ids);
-      isMoved = true;
-    } finally {
-      for (const id of ids) {
-        this.#unfit.delete(id);
-        if (!isMoved) this.#note(id, 0);
-      }
-    }
+    const { ledgerNow } = this.#leader.options;
+    const now = ledgerNow();
+    if (this.nextAt > now) return;
+    this.#examine(now);
+    const due = this.#batchAt > now ? [] : this.#waiting.entries().take(CONVERSIONS_AT_ONCE).toArray();
+    const ids = due.flatMap(([id, from]) => (from <= now ? id : []));
+    for (const id of ids) this.#waiting.delete(id);
+    const failure = yield* attempt(this.move(ids));
+    for (const id of ids) this.#unfit.delete(id);
+    if (failure !== undefined) for (const id of ids) this.#note(id, 0);
+    this.#pausedUntil = ledgerNow() + (failure === undefined ? CONVERSION_PAUSE_MS : CONVERSION_RETRY_MS);
   }
 
   /** Writes the rows first, and then records those that are still current. Throws `Abandoned`. */
@@ -134,10 +137,12 @@ export class ColdRowWriter {
     const { state, options } = this.#leader;
     const task = state.tasks.peek(id);
     if (task === undefined || !mayBeColdRow(state, task)) return undefined;
-    const stayMs = this.#isEager ? SHORT_STAY_MS : stayMsOf(options.settings);
-    if (dueTimeOf(state, task) <= options.ledgerNow() + WAKING_LEAD_MS + stayMs) return undefined;
+    const restMs = this.#isEager ? WAKING_LEAD_MS + SHORT_STAY_MS : MINUTE_MS;
+    if (dueTimeOf(state, task) <= options.ledgerNow() + restMs) return undefined;
     const reminderBytes = state.backlogs.get(remindersKeyOf(state, id))?.bytes ?? 0;
-    return taskBytes(task) + streamBytesOf(task) + reminderBytes <= TASK_BYTES_MAX ? task : undefined;
+    const idleMs = options.ledgerNow() - (currentAttempt(task)?.endedAt ?? Infinity);
+    const bytesMax = idleMs >= LONG_IDLE.ms ? LONG_IDLE.taskBytesMax : TASK_BYTES_MAX;
+    return taskBytes(task) + streamBytesOf(task) + reminderBytes <= bytesMax ? task : undefined;
   }
 
   /** The effects of the task's latest change follow its commit, and need the task. */
@@ -148,16 +153,30 @@ export class ColdRowWriter {
     return !gate.isWanted(before) && areAlike(rowOfColdTask(state, task), before);
   }
 
-  #note(id: TaskId | null, stayMs: number): void {
-    const { tasks, at } = this.#leader.state;
-    if (id === null) return;
-    this.#waiting?.delete(id);
-    if (tasks.head(id)?.status === 'suspended') this.#waiting?.set(id, at + stayMs);
+  /** Ledger time from which the tasks in `#waiting` are a batch. */
+  get #batchAt(): number {
+    const [first = Infinity] = this.#waiting.values();
+    return this.#isEager || this.#waiting.size >= CONVERSIONS_AT_ONCE ? first : Infinity;
   }
 
-  #scan(): Map<TaskId, number> {
+  #note(id: TaskId | null, stayMs: number): void {
     const { tasks, at } = this.#leader.state;
-    return new Map(tasks.heads((each) => this.#isConvertible(each)).map((stored) => [idOf(stored), at]));
+    if (id === null || !this.#isOn) return;
+    this.#waiting.delete(id);
+    if (tasks.head(id)?.status === 'suspended') this.#waiting.set(id, at + stayMs);
+  }
+
+  #examine(now: number): void {
+    const { tasks } = this.#leader.state;
+    if (this.#scanned.length === 0 && this.#scanAt <= now) {
+      this.#scanned = tasks.heads((each) => this.#isConvertible(each)).reverse();
+      this.#scanAt = now + LONG_IDLE.ms;
+    }
+    for (const stored of this.#scanned.splice(-CONVERSIONS_AT_ONCE).reverse()) {
+      const current = tasks.head(idOf(stored));
+      if (current !== undefined && this.#isConvertible(current) && this.#movable(idOf(current)) !== undefined)
+        this.#note(idOf(current), 0);
+    }
   }
 
   #isConvertible(stored: StoredTask): boolean {
