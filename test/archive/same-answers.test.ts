@@ -66,8 +66,12 @@ async function play(seed, { handlersWith, nextRequest, turnMs }, isEager) {
     const [turnEnd, before] = [simulation.world.now + turnMs, i === RESTORE_AT ? 0 : effects.size];
     if (i === BACKUP_AT) backup = ledger.backUp();
     if (i === RESTORE_AT) {
-      await restart(() => backup.restore());
-      effects.clear();
+      await restart(() => {
+        backup.restore();
+        effects.clear();
+      });
+      // The timers that are overdue fire before the next request.
+      await simulation.pass(REST_MS);
     }
     if (isEager && faults.next() < 0.2) {
       ledger.failReads(['values']);

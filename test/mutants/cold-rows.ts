@@ -41,7 +41,7 @@ export const coldRows: readonly Mutant[] = [
   {
     breaks: 'a recalled task stays cold as well',
     file: 'src/domain/fleet/cold-rows.ts',
-    find: '  setCold(state, id, false);\n',
+    find: '  setColdChain(state, chainOf(id), false);\n',
     replace: '',
     tests: cold('a cold actor leaves nothing in the state, is read in place, and comes back for a call'),
   },
@@ -79,6 +79,16 @@ export const coldRows: readonly Mutant[] = [
     find: ' || isCold(state, child.id)',
     replace: '',
     tests: of('archive/cold-families', 'a cold orphan is cancelled once its block can be read'),
+  },
+  {
+    breaks: 'the names of lost cold tasks become free without a request for that',
+    file: 'src/runtime/leader/values/cold-loss.ts',
+    find: 'this.#keepsNames || mayReset',
+    replace: 'this.#keepsNames || mayReset || true',
+    tests: of(
+      'archive/cold-losses',
+      'without their names, cold tasks are given up only on request, and those with keys fail',
+    ),
   },
   {
     breaks: 'a cold task can be dropped',

@@ -5,6 +5,7 @@ import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
 import { internal } from '../values/values-model.ts';
+import { counted } from '../../lib/counted.ts';
 
 /** Replaced, never changed in place. */
 interface ColdType {
@@ -15,6 +16,8 @@ interface ColdType {
 export interface ColdRowsEvents {
   /** The rows of the block that were due have been recalled. Without `dueAt`, no other has a timer. */
   'archive.postponed': { readonly block: number; readonly dueAt?: number };
+  /** An operator has given up this lost block without knowing its tasks. As many lost chains as it has live rows are no longer cold. */
+  'archive.forgotten': { readonly block: number; readonly chains: readonly number[] };
 }
 
 export interface ColdRowsState {
@@ -30,6 +33,9 @@ export const coldRowsModel = defineModel<ColdRowsEvents, ColdRowsState>()({
   format: formatFor.coldRows,
   events: {
     'archive.postponed': internal(({ block }) => `the timer of block ${block} of the archive was postponed`),
+    'archive.forgotten': internal(
+      ({ chains }) => `${counted(chains.length, 'lost cold task')} were forgotten`,
+    ),
   },
   state: {
     coldChains: recordMap({

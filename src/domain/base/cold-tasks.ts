@@ -30,8 +30,7 @@ export function isCold({ coldChains, genesis }: ColdChains, id: string): boolean
   return (word & bitOf(chain)) !== 0 && parseTaskId(id, genesis) !== null;
 }
 
-export function setCold({ coldChains }: ColdChains, id: TaskId, isSet: boolean): void {
-  const chain = chainOf(id);
+export function setColdChain({ coldChains }: ColdChains, chain: number, isSet: boolean): void {
   const index = Math.floor(chain / CHUNK_BITS);
   const before = coldChains.get(index)?.words ?? noWords;
   const word = before[wordOf(chain)] ?? 0;
@@ -40,11 +39,10 @@ export function setCold({ coldChains }: ColdChains, id: TaskId, isSet: boolean):
   else coldChains.delete(index);
 }
 
-export function countColdChains({ coldChains }: ColdChains): number {
-  let count = 0;
-  for (const { words } of coldChains.values())
-    for (let word of words) for (; word !== 0; word &= word - 1) count += 1;
-  return count;
+export function* coldChainsOf({ coldChains }: ColdChains): Generator<number> {
+  for (const { index, words } of coldChains.values())
+    for (let chain = index * CHUNK_BITS; chain < (index + 1) * CHUNK_BITS; chain += 1)
+      if (((words[wordOf(chain)] ?? 0) & bitOf(chain)) !== 0) yield chain;
 }
 
 function wordOf(chain: number): number {

@@ -1,10 +1,11 @@
 /** The timers of blocks of cold rows, and the invariants of cold tasks. */
 import { sumOf } from '../../lib/sum.ts';
 import { blockOf, setBlock } from '../archive/blocks.ts';
-import { countColdChains, isCold } from '../base/cold-tasks.ts';
+import { coldChainsOf, isCold } from '../base/cold-tasks.ts';
 import type { Feature } from '../base/feature.ts';
 import { given } from '../base/fields.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
+import { applyForgotten } from './lost-rows.ts';
 
 export const coldRowsFeature: Feature<'coldRows'> = {
   apply: {
@@ -12,10 +13,14 @@ export const coldRowsFeature: Feature<'coldRows'> = {
       const { dueAt: _, ...block } = blockOf(state, id);
       setBlock(state, { ...block, ...given({ dueAt }) });
     },
+    'archive.forgotten': applyForgotten,
   },
   checkState: (state, check) => {
     const { coldTasks, coldTypes, tasks } = state;
-    check(countColdChains(state) === coldTasks, 'the bitmap of cold tasks does not match their rows');
+    check(
+      sumOf(coldChainsOf(state), () => 1) === coldTasks,
+      'the bitmap of cold tasks does not match their rows',
+    );
     check(sumOf(coldTypes.values(), (each) => each.tasks) === coldTasks, 'the cold types are miscounted');
     if (coldTasks === 0) return;
     for (const id of tasks.keys())

@@ -3,9 +3,9 @@ import { assert, present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { ColdRow, ArchiveRow } from '../archive/rows.ts';
 import { taskBytes } from '../base/bytes.ts';
-import { isCold, setCold } from '../base/cold-tasks.ts';
+import { isCold, setColdChain } from '../base/cold-tasks.ts';
 import { given } from '../base/fields.ts';
-import type { TaskId } from '../base/ids.ts';
+import { chainOf, type TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { addToCensus, removeFromCensus } from '../census/census.ts';
 import { keyWindowOf } from '../keys/key-lifetimes.ts';
@@ -20,6 +20,13 @@ import { taskRow } from './task-rows.ts';
 import { firstIdOf } from '../workflows/chains.ts';
 import { neededVersion } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
+import type { TaskError } from '../base/events.ts';
+import { tellOwner } from '../workflows/apply-workflow.ts';
+
+export const LOST_ROW: TaskError = {
+  message: 'its data was lost with the value stream',
+  code: 'LEDGER_BROKEN',
+};
 
 /** The row of a task that has segments refers to them, and so can only be compared with another. */
 export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
@@ -80,7 +87,7 @@ export function removeColdTask(state: FleetState, id: TaskId): void {
   addToCensus(state, task);
   releaseSegments(state, task);
   tasks.delete(id);
-  setCold(state, id, true);
+  setColdChain(state, chainOf(id), true);
 }
 
 export function recallColdTask(state: FleetState, row: ColdRow): void {
@@ -89,7 +96,7 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
   const { tasks, backlogs, names, bytes } = state;
   assert(isCold(state, id), 'a recalled task was not cold');
   assert(coldParentOf(state, row) === undefined, 'a task is recalled before its parent');
-  setCold(state, id, false);
+  setColdChain(state, chainOf(id), false);
   const task = taskOfRow(row);
   tasks.set(id, task);
   removeFromCensus(state, task);
@@ -104,9 +111,22 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
     backlogs.set(backlog.key, backlog);
     bytes.kept += backlog.bytes;
   }
+  tellOfLostChildren(state, task);
   if (named === undefined) return;
   const { name, ...record } = named;
   const key = nameKeyOf(type, name);
   const kept = names.getOrInsert(key, { key, latest: id, next: null, ...record });
   assert(kept.latest === id, 'the name of a cold task was given to another');
+}
+
+/** All children of a row were cold, and none is recalled before it. So one that is no longer cold was lost. */
+function tellOfLostChildren(state: FleetState, { spec, durable }: Task): void {
+  for (const { key, id } of durable?.children.values() ?? [])
+    if (!isCold(state, id))
+      tellOwner(state, spec.id, key, id, () => ({
+        kind: 'child',
+        id: id as TaskId,
+        status: 'failed',
+        error: LOST_ROW,
+      }));
 }

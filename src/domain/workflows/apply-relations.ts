@@ -113,7 +113,7 @@ function useOfName(state: FleetState, previous: Task): { readonly wasUsed: true 
 /** Call when the task has ended and is in its retention queue. */
 export function relateEnded(state: FleetState, task: Task, onPassed: OnPassed, thrown?: string): void {
   const { id, parent } = task.spec;
-  if (parent !== undefined) state.orphans.delete(id);
+  if (state.orphans.size > 0) state.orphans.delete(id);
   const tell = (): void => tellParent(state, task, thrown);
   if (!noteStopped(state, task, tell)) tell();
   // A failed task may be retried, and then still wants its children.

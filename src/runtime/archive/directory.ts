@@ -3,14 +3,14 @@
  * and digest has these hashes. Which blocks exist, and which rows are live, it always asks the replica's present state. So it stays valid
  * when uncommitted entries are discarded or a snapshot is adopted, and then lacks only the blocks that it has never seen.
  */
-import { addressOfId, mayBeIn, type ArchiveAddress } from '../../domain/archive/addresses.ts';
+import { addressOfId, mayBeIn, addressOfName, type ArchiveAddress } from '../../domain/archive/addresses.ts';
 import type { Block } from '../../domain/archive/archive-model.ts';
 import { blockOf, isLiveRow } from '../../domain/archive/blocks.ts';
 import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { timeOrderedId, type TaskId } from '../../domain/base/ids.ts';
+import { timeOrderedId, chainOf, type TaskId } from '../../domain/base/ids.ts';
 import type { BlockColumns } from './columns.ts';
 import { PlaceTable } from './place-table.ts';
 import {
@@ -96,7 +96,8 @@ export class Directory {
     if (event.type === 'archive.written' || event.type === 'archive.rewritten')
       this.add([event.block.id, event.block.record.hash, summaryBytes(event.summary)]);
     else if (event.type === 'archive.dropped') for (const { id } of event.blocks) this.#forgetIfGone(id);
-    else if (event.type === 'archive.recalled') this.#forgetIfGone(event.block);
+    else if (event.type === 'archive.recalled' || event.type === 'archive.forgotten')
+      this.#forgetIfGone(event.block);
   }
 
   /** Reserves space for the missing summaries. It pauses like `sweep`. */
@@ -158,6 +159,20 @@ export class Directory {
   columnsOf({ id, record }: Block): BlockColumns | undefined {
     const known = this.#byId.get(id);
     return known?.digest === record.hash && typeof known.contents !== 'string' ? known.contents : undefined;
+  }
+
+  /** The address of the name of this cold task, if it has one and a block that it knows has the task. */
+  coldNameOf(id: TaskId): ArchiveAddress | undefined {
+    const { state } = this.#replica;
+    const answer = this.lookup(addressOfId(id));
+    for (const { block: number, index } of answer.kind === 'maybe' ? answer.places : []) {
+      const block = blockOf(state, number);
+      const columns = this.columnsOf(block);
+      if (columns === undefined || chainOf(columns.idAt(index, state.genesis)) !== chainOf(id)) continue;
+      const name = columns.names()[index] ?? '';
+      return name === '' ? undefined : addressOfName(block.type, name);
+    }
+    return undefined;
   }
 
   /** The id of the cold task with this ordinal, if a block that it knows has one. */

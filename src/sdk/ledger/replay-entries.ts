@@ -55,8 +55,10 @@ export interface Replayed {
   agent(id: string): AgentView | null;
   /** As `fleet.statecharts` would have answered. */
   statecharts(filter?: StatechartFilter): StatechartView[];
-  /** The tasks that had not ended, oldest first. */
+  /** The tasks that had not ended, oldest first, except for `coldTasks`. */
   openTasks(): TaskView[];
+  /** The number of idle tasks that were wholly in the value stream, which a replay does not read. Neither `task` nor `openTasks` has them. */
+  readonly coldTasks: number;
 }
 
 /** `source` is null if the fleet has no ledger yet. */
@@ -171,8 +173,9 @@ function purged(oldest: Restored | null, { first, at, untilMs }: Wanted): Concla
 }
 
 function replayedOf(state: FleetState, queries: Queries, problems: readonly string[]): Replayed {
-  const { sequence, term, at } = state;
+  const { sequence, term, at, coldTasks } = state;
   return {
+    coldTasks,
     sequence,
     term,
     at,

@@ -88,6 +88,8 @@ export const AcceptLossSchema = Closed({
   dryRun: Type.Optional(Type.Boolean()),
   /** With `scan`: the records that these encryption keys have sealed are given up too. */
   lostKeys: Type.Optional(Type.Array(KeyId, { maxItems: KEYS_MAX })),
+  /** Agrees that the names of lost cold tasks become free, if they cannot be kept. */
+  resetColdTasks: Type.Optional(Type.Boolean()),
 });
 export type AcceptLossMessage = Static<typeof AcceptLossSchema>;
 
@@ -98,8 +100,10 @@ export const LossReplySchema = Type.Object({
   /** The first of the tasks, schedules and backlogs that need the lost data, and their number. */
   holders: Type.Optional(Type.Array(Type.String())),
   holdersTotal: Type.Optional(Count),
-  /** The blocks of the archive that `lost` includes, and the runs and keys in them. */
-  archived: Type.Optional(Type.Object({ blocks: Count, runs: Count, keys: Count })),
+  /** The blocks of the archive that `lost` includes, and the runs, keys and cold tasks in them. */
+  archived: Type.Optional(
+    Type.Object({ blocks: Count, runs: Count, keys: Count, coldTasks: Type.Optional(Count) }),
+  ),
 });
 export type LossReply = Static<typeof LossReplySchema>;
 

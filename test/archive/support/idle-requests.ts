@@ -46,8 +46,8 @@ export function idleHandlersWith(effects) {
     return payload === 'continues' ? continueAsNew('plain') : word;
   });
   const account = accountWith(effects);
-  const caller = defineWorkflow('caller').handle(({ payload }, { actor }) =>
-    actor(account, payload).call('add'),
+  const caller = defineWorkflow('caller').handle(({ payload }, { request }) =>
+    request('add', { type: account, name: payload }, { type: 'add' }),
   );
   return [wait, caller, account.handle(), sessionWith(effects).handle(), lamp.handle()];
 }
@@ -89,6 +89,10 @@ export function idleRequest(random, ids) {
     cancel: (fleet) => fleet.cancel(id, { force: number === 0 }),
     delete: (fleet) => fleet.delete(id),
     deleteMany: async (fleet) => (await fleet.deleteMany({ type: definition.type })).count,
+    list: async (fleet) =>
+      (await fleet.tasks({ status: 'suspended' })).tasks.map(({ type, name: each }) => `${type} ${each}`),
+    cancelMany: async (fleet) => (await fleet.cancelMany({ type: 'wait', name })).count,
+    sendMany: async (fleet) => (await fleet.sendMany({ type: 'lamp' }, { type: 'press' })).count,
     counts: async (fleet) => (await fleet.status()).tasks.byStatus.suspended,
   };
   const verb = ids.length < 2 ? 'submit' : oneOf(...Object.keys(requests), 'submit', 'submit', 'keyedCall');

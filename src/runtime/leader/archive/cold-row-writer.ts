@@ -25,6 +25,7 @@ import { WAKING_LEAD_MS } from './cold-waker.ts';
 import type { Leaving } from './row-source.ts';
 import { readWhole } from './whole-runs.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../lib/duration.ts';
+import { isListable } from '../../../domain/census/listings.ts';
 
 /**
  * A recall writes the whole row to the ledger, and the next move rewrites it. Segments cost less for a larger task, unless it is rarely
@@ -108,7 +109,8 @@ export class ColdRowWriter {
     const leaving = before.flatMap((stored, i): Leaving[] => {
       const whole = wholeTasks[i];
       const row = typeof whole === 'object' && whole !== tasks[i] ? rowOfColdTask(state, whole) : stored;
-      if (typeof whole === 'object' && this.#archive.fits(row))
+      // The errors of old attempts show only in the whole task.
+      if (typeof whole === 'object' && isListable(whole) && this.#archive.fits(row))
         return [{ row, isCurrent: () => this.#isCurrent(stored) }];
       this.#unfit.add(stored.id);
       return [];

@@ -24,6 +24,7 @@ import { RefusedCommits } from '../requests/refused-commits.ts';
 import type { Report, ReportAnswer } from '../../../domain/reports/decide-reports.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import { answerTo, type Coroutine } from '../../../coroutine.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 export interface GatedRequest {
   /** Asked again after each recall, since one record can lead to another. */
@@ -160,10 +161,17 @@ export class Gate {
     for (const lookup of lookups) {
       if ('key' in lookup) continue;
       addresses.add(addressOf(lookup));
-      const spec = 'id' in lookup ? peekLatestOf(this.#leader.state, lookup.id as TaskId)?.spec : undefined;
-      if (spec?.options?.name !== undefined) addresses.add(addressOfName(spec.type, spec.options.name));
+      const named = 'id' in lookup ? this.#addressOfNameOf(lookup.id as TaskId) : undefined;
+      if (named !== undefined) addresses.add(named);
     }
     return Array.from(addresses, (address) => `${sender} ${address}`);
+  }
+
+  #addressOfNameOf(id: TaskId): ArchiveAddress | undefined {
+    const { state, options } = this.#leader;
+    if (isCold(state, id)) return options.directoryLoader.directory.coldNameOf(id);
+    const spec = peekLatestOf(state, id)?.spec;
+    return spec?.options?.name === undefined ? undefined : addressOfName(spec.type, spec.options.name);
   }
 
   #add(request: GatedRequest, lines: readonly string[]): void {

@@ -20,7 +20,7 @@ import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import { coldParentOf } from '../../../domain/fleet/cold-rows.ts';
 
 export interface RecallingLeader {
-  readonly options: Pick<LeaderOptions, 'clock' | 'log' | 'settings'>;
+  readonly options: Pick<LeaderOptions, 'clock' | 'log' | 'settings' | 'directoryLoader'>;
   readonly state: FleetState;
   readonly committer: Committer;
   readonly requestQueue: { readonly isSettling: boolean };
