@@ -13,6 +13,8 @@ import { account, accountWith, coldFleet, HOUR, inbox, snapshots } from './suppo
 import { eager, eagerlyCold } from './support/eager.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
 import { answerTo } from '../../src/coroutine.ts';
+import { ArchiveReader } from '../../src/runtime/archive/reader.ts';
+import { smallSettings } from '../simulation/support/value-fleet.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -118,6 +120,22 @@ test('reminders, timers and expiries of cold tasks fire on time, also under a ne
   expect(await accounts[1].actor.state()).toEqual({ balance: 6 });
 });
 
+test('a cancellation by id does not overtake a message by name', async () => {
+  const { fleet, world, pass, cooled, events } = await coldFleet();
+  const { id } = await fleet.submit({ type: 'inbox', payload: 0, name: 'one' });
+  await cooled(id);
+  const find = Reflect.get(ArchiveReader.prototype, 'find');
+  vi.spyOn(ArchiveReader.prototype, 'find').mockImplementation(function* (addresses) {
+    const [address] = addresses;
+    yield* answerTo((done) => world.after(address.startsWith('id ') ? 10 : 300, done));
+    return yield* find.call(this, addresses);
+  });
+  const sent = fleet.named('inbox', 'one').send('hello');
+  await pass(5);
+  await Promise.all([sent, codeOf(fleet.cancel(id, { force: true }))]);
+  expect(events('task.messaged')).toHaveLength(1);
+});
+
 test('no deletion, age or eviction selects a cold task', async () => {
   const settings = { endedRunsMs: 2_000, endedRunsMax: 1 };
   const { fleet, state, pass, coldAccount } = await coldFleet({ settings });
@@ -207,4 +225,29 @@ test('twenty cold tasks count as one against tasksMax', async () => {
     await pass(3_000);
   }
   expect([state.coldTasks, usedTasksOf(state)]).toEqual([100, 5]);
+});
+
+test('by default a large fleet makes rows, also of the tasks that went cold in format 10', async () => {
+  const settings = { coldAfterMs: 1_000, warmBytes: 1, valueStreamBytesMax: 50_000_000 };
+  const stage = await coldFleet({ mode: {}, settings: { ...settings, formatMax: 10 }, slots: 500 });
+  const { fleet, state, pass, events, restart } = stage;
+  const fill = async (from, to) => {
+    for (let first = from; first < to; first += 100)
+      await fleet.submitMany(
+        Array.from({ length: 100 }, (_, i) => ({ type: 'inbox', payload: 0, name: `n${first + i}` })),
+      );
+    await pass(5_000);
+  };
+  await fill(0, 2_100);
+  expect([state.format, state.coldTasks, state.packs.size > 0]).toEqual([10, 0, true]);
+  await restart({ settings: { ...smallSettings, ...settings, formatDelayMs: 1 } });
+  await pass(10_000);
+  expect([state.format, state.coldTasks]).toEqual([11, 2_048]);
+  const segments = events('segments.written').length;
+  await fill(2_100, 2_200);
+  expect([state.coldTasks, events('segments.written').length]).toEqual([2_148, segments]);
+  expect(await fleet.countTasks({ type: 'inbox', status: 'suspended' })).toEqual({ total: 2_200 });
+  const { id } = await fleet.named('inbox', 'n7').send('hello');
+  await pass(500);
+  expect(await fleet.task(id)).toMatchObject({ result: 'hello' });
 });
