@@ -15,6 +15,7 @@ import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
 import { answerTo } from '../../src/coroutine.ts';
 import { ArchiveReader } from '../../src/runtime/archive/reader.ts';
 import { smallSettings } from '../simulation/support/value-fleet.ts';
+import { tally } from '../support/tally-machine.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -216,6 +217,26 @@ test('a past state shows a cold task as it was, from its next recall or its pres
   const attempts = [];
   for (const at of moments) attempts.push((await past.look({ at }, 'task', id)).answer.attempts.length);
   expect(attempts).toEqual([1, 2]);
+});
+
+test('a task goes to segments while it is large, and its row later has its long state and its history', async () => {
+  const settings = { coldAfterMs: 1, warmBytes: 1 };
+  const stage = await coldFleet({ machines: [tally.handle()], settings, skipsIdleTime: true });
+  const { fleet, state, pass, cooled } = stage;
+  const instance = fleet.named(tally, 'long');
+  const { id } = await instance.send({ type: 'add', number: 1 }, { orStart: { mark: 'x'.repeat(5_000) } });
+  await pass(5_000);
+  await instance.send({ type: 'add', number: 2 });
+  await pass(5_000);
+  expect(state.tasks.get(id).segments.map(({ kind }) => kind)).toEqual(
+    expect.arrayContaining(['core', 'payload', 'state', 'history']),
+  );
+  const read = () => Promise.all([instance.snapshot(), instance.history(), fleet.task(id)]);
+  const before = await read();
+  await pass(2 * HOUR);
+  await cooled(id);
+  expect([state.packs.size, JSON.stringify(await read())]).toEqual([0, JSON.stringify(before)]);
+  expect((await instance.request({ type: 'add', number: 3 })).context).toMatchObject({ numbers: [1, 2, 3] });
 });
 
 test('twenty cold tasks count as one against tasksMax', async () => {
