@@ -93,7 +93,8 @@ function isNeededByCompanion({ tasks }: FleetState, task: Task): boolean {
 
 /** Such a handler has yet to report its output. */
 export function hasLingeringHandler({ members }: FleetState, { spec, attempts }: Task): boolean {
-  return attempts.some(
-    ({ agent, attempt }) => members.get(agent)?.lingering.has(attemptKey(spec.id, attempt)) === true,
-  );
+  return attempts.some(({ agent, attempt }) => {
+    const lingering = members.get(agent)?.lingering;
+    return lingering !== undefined && lingering.size > 0 && lingering.has(attemptKey(spec.id, attempt));
+  });
 }

@@ -77,8 +77,10 @@ export function parseTaskId(
 /** NaN if the text is not base 32. */
 function numberIn(text: string): number {
   let value = 0;
-  for (const character of text)
-    value = ALPHABET.includes(character) ? value * 32 + ALPHABET.indexOf(character) : NaN;
+  for (let i = 0; i < text.length; i += 1) {
+    const digit = digits[text.charCodeAt(i)] ?? -1;
+    value = digit < 0 ? NaN : value * 32 + digit;
+  }
   return value;
 }
 

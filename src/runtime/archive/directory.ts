@@ -65,6 +65,9 @@ export class Directory {
   /** A list tests every block for the same few labels. */
   readonly #probes = new Map<Label, readonly number[]>();
 
+  /** A request looks one address up several times. */
+  #latest: { address: ArchiveAddress; genesis: string; hash: ReturnType<typeof hashOf> } | null = null;
+
   constructor(replica: { readonly state: FleetState }) {
     this.#replica = replica;
   }
@@ -123,8 +126,10 @@ export class Directory {
   lookup(address: ArchiveAddress): DirectoryAnswer {
     const { blocks, genesis } = this.#replica.state;
     if (blocks.size === 0) return { kind: 'absent' };
+    if (this.#latest?.address !== address || this.#latest.genesis !== genesis)
+      this.#latest = { address, genesis, hash: hashOf(genesis, address) };
     const places: RowPlace[] = [];
-    for (const place of this.#table.placesOf(...hashOf(genesis, address))) {
+    for (const place of this.#table.placesOf(...this.#latest.hash)) {
       const block = this.#descriptorOf(this.#slots[slotOf(place)]);
       const index = place % BLOCK_ROWS_MAX;
       if (block !== undefined && isLiveRow(block, index)) places.push({ block: block.id, index });

@@ -64,6 +64,8 @@ export class ArchiveReader {
   readonly #cached = new Map<string, EncodedRows>();
   readonly #reading = new Map<string, ((outcome: EncodedRows | Unavailable) => void)[]>();
   #cachedBytes = 0;
+  /** A recall asks for one row several times. */
+  #latest: { readonly data: Uint8Array; readonly row: ArchiveRow } | null = null;
 
   constructor(source: ReaderSource) {
     this.#source = source;
@@ -147,8 +149,10 @@ export class ArchiveReader {
   }
 
   readonly #cachedRow: RowAt = ({ record }, index) => {
-    const encoded = this.#cached.get(record.hash);
-    return encoded && rowIn(encoded, index);
+    const data = this.#cached.get(record.hash)?.[index];
+    if (data === undefined) return undefined;
+    if (this.#latest?.data !== data) this.#latest = { data, row: decodeRow(data) };
+    return this.#latest.row;
   };
 
   /** Throws `Abandoned`. */

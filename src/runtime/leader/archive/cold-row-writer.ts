@@ -92,18 +92,19 @@ export class ColdRowWriter {
     if (this.nextAt > now) return;
     this.#examine(now);
     const due = this.#batchAt > now ? [] : this.#waiting.entries().take(CONVERSIONS_AT_ONCE).toArray();
-    const ids = due.flatMap(([id, from]) => (from <= now ? id : []));
-    for (const id of ids) this.#waiting.delete(id);
+    const taken = due.flatMap(([id, from]) => (from <= now ? id : []));
+    for (const id of taken) this.#waiting.delete(id);
+    const ids = taken.filter((id) => this.#movable(id) !== undefined);
     const failure = yield* attempt(this.move(ids));
     for (const id of ids) this.#unfit.delete(id);
     if (failure !== undefined) for (const id of ids) this.#note(id, 0);
     this.#pausedUntil = ledgerNow() + (failure === undefined ? CONVERSION_PAUSE_MS : CONVERSION_RETRY_MS);
   }
 
-  /** Writes the rows first, and then records those that are still current. Throws `Abandoned`. */
+  /** Writes the rows of tasks that it has accepted, and then records those that are still current. Throws `Abandoned`. */
   *move(ids: readonly TaskId[]): Coroutine<void> {
     const { state } = this.#leader;
-    const tasks = [...new Set(ids)].flatMap((id) => this.#movable(id) ?? []);
+    const tasks = [...new Set(ids)].flatMap((id) => state.tasks.peek(id) ?? []).filter(isListable);
     const before = tasks.map((task) => rowOfColdTask(state, task));
     const wholeTasks = yield* readWhole(this.#cold, tasks);
     const leaving = before.flatMap((stored, i): Leaving[] => {
