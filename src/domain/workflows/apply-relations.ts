@@ -112,7 +112,7 @@ function useOfName(state: FleetState, previous: Task): { readonly wasUsed: true 
 
 /** Call when the task has ended and is in its retention queue. */
 export function relateEnded(state: FleetState, task: Task, onPassed: OnPassed, thrown?: string): void {
-  const { id, parent } = task.spec;
+  const { id } = task.spec;
   if (state.orphans.size > 0) state.orphans.delete(id);
   const tell = (): void => tellParent(state, task, thrown);
   if (!noteStopped(state, task, tell)) tell();

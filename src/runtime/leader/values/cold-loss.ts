@@ -3,7 +3,7 @@
  * they had. If it cannot, or they are too many for memory, their names become free, which the operator must ask for.
  */
 import type { Block } from '../../../domain/archive/archive-model.ts';
-import { liveRowsOf } from '../../../domain/archive/blocks.ts';
+import { blockOf, liveRowsOf } from '../../../domain/archive/blocks.ts';
 import { coldChainsOf } from '../../../domain/base/cold-tasks.ts';
 import { refused, type DecisionContext, type Refusal } from '../../../domain/base/decision.ts';
 import { chainOf } from '../../../domain/base/ids.ts';
@@ -18,6 +18,7 @@ import {
 import { counted } from '../../../lib/counted.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Directory } from '../../archive/directory.ts';
+import { present } from '../../../lib/assert.ts';
 
 /** Each stays in memory until it is deleted. */
 const KEPT_MAX = 20_000;
@@ -70,12 +71,16 @@ export class ColdLoss {
   #forget(context: DecisionContext): Refusal | null {
     const chains = (this.#chains ??= this.#lostChains());
     if (chains === null) return refused('LIMIT_REACHED', 'the directory is still being loaded; retry later');
+    const byType = Map.groupBy(this.#left(), ({ type }) => type);
     for (const task of this.#referredAmong(chains)) {
-      const left = this.#left();
-      const block = left.find(({ type }) => type === task.type) ?? (left[0] as Block);
+      const [any = []] = byType.values();
+      const blocks = byType.get(task.type ?? '') ?? any;
+      const block = blockOf(this.#state, present(blocks.at(-1), 'a lost block').id);
       const [ordinal, [index = 0]] = [chainOf(task.id), liveRowsOf(block)];
       chains.delete(ordinal);
       decideLostRow(context, { block, index }, { ...task, ordinal });
+      if (block.liveRows === 1) blocks.pop();
+      if (blocks.length === 0) byType.delete(block.type);
     }
     for (const { id, liveRows } of this.#next(STEP_ROWS.forgotten)) {
       const some = chains.values().take(liveRows).toArray();
