@@ -50,6 +50,27 @@ test('a stream that follows a name begins with its archived run, and goes on wit
   }
 });
 
+test('a cold instance is read, followed, and shown as it was', async () => {
+  const { agents, http, call } = await open({
+    agents: [{ id: 'ada', tasks: handlers, settings: eagerlyCold }],
+  });
+  const instance = agents[0].fleet.named(tally, 'count');
+  const coldAt = async () => {
+    await until(async () => /^conclave_cold_tasks\S* 1$/m.test((await call('/metrics')).text));
+    return (await call(`${root}/tasks?consistent=true`)).body.as_of.sequence;
+  };
+  const { id } = await instance.send({ type: 'add', number: 1 }, { orStart: { mark: 1 } });
+  const moments = [await coldAt()];
+  const stream = eventsOf(await fetch(`${http.url}${root}/tasks/${id}/snapshots`));
+  expect((await stream.next()).value).toMatchObject({ event: 'snapshot', data: { task_id: id } });
+  await instance.request({ type: 'add', number: 2 });
+  expect((await stream.next()).value).toMatchObject({ event: 'snapshot', data: { task_id: id } });
+  await stream.return();
+  moments.push(await coldAt());
+  const past = await Promise.all(moments.map((at) => call(`${root}/tasks/${id}?at=${at}`)));
+  expect(past.map(({ body }) => body)).toMatchObject([{ attempt: 1 }, { attempt: 2 }]);
+});
+
 test('without a leader, an archived run is unavailable and not missing', async () => {
   const { agents, another, fleet, id } = await archivedSite();
   const waiting = await fleet.submit({ type: 'purchase', delayMs: 3_600_000 });
