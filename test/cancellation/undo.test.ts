@@ -1,6 +1,8 @@
 /** Steps that declare `undo` or `commits`: when the undos run, what they get, and what the handler may do meanwhile. */
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { listTries } from '../../src/domain/workflows/tries.ts';
+import { stepsOf } from '../../src/domain/workflows/workflow-outline.ts';
 import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { fakeContext, fakeTask } from '../../src/simulation/index.ts';
 import { eagerlyCold } from '../archive/support/eager.ts';
@@ -152,6 +154,30 @@ describe('the undos run', () => {
     await s.fleet.retry(task.id);
     expect(await s.after(task)).toBe('cancelled a b c -c try -a try -b');
     expect(await s.fleet.task(task.id)).not.toHaveProperty('unfinished');
+  });
+
+  test('as often as the outline and the list of tries say, also after a retry', async () => {
+    const s = await sagas();
+    let tries = 0;
+    const undo = () => rejects((tries += 1) < 3 ? errors.refused() : new DoNotRetry('gone'))();
+    const task = await s.begin(async (_, { step, sleep }) => {
+      await step('a', s.act('a'), { undo });
+      await sleep('wait', DAY);
+    });
+    const shown = async () => {
+      const sources = { ...(await s.fleet.task(task.id)), saved: (await s.fleet.workflow(task.id)).saved };
+      const { summary } = stepsOf(sources.saved, sources, 0).find(({ name }) => name === 'a (undo)');
+      return [
+        tries,
+        Number.parseInt(summary),
+        listTries(sources).filter(({ step }) => step === 'a (undo)').length,
+      ];
+    };
+    await s.cancel(task, HOUR);
+    expect(await shown()).toEqual([3, 3, 3]);
+    await s.fleet.retry(task.id);
+    await s.sim.pass(HOUR);
+    expect(await shown()).toEqual([4, 4, 4]);
   });
 
   test('again after a retry, if they outlast cleanupMs', async () => {

@@ -122,7 +122,8 @@ describe.skipIf(hasNoBrowser)('the inbox of votes', () => {
 
     const context = { extraHTTPHeaders: signedIn('bob', 'oncall') };
     const page = await open(`${await serveBehindProxy()}/?to=votes/task-${task.id}`, { context });
-    await page.getByRole('heading', { name: 'This task has no open vote' }).waitFor();
+    await page.getByRole('heading', { name: 'This task has no open vote for you' }).waitFor();
+    await page.getByText('It may have ended, or ask other people').waitFor();
     await agent.fleet.send(task.id, 'go');
     await page.getByText('db-1 was scanned').waitFor();
     await page.locator('main aside').getByText('web-3').waitFor();

@@ -37,8 +37,6 @@ export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () =
         .first(),
     );
     if (isRun) await page.getByRole('group', { name: 'Timeline' }).waitFor();
-    // Its log is above the timeline, and moves the rows when it arrives. A click during that move would miss.
-    if (name === 'payout-eu') await page.getByRole('group', { name: 'Log', exact: true }).waitFor();
     return { page, click };
   }
 

@@ -83,7 +83,11 @@ test('membership counts when the ballot is cast, and others neither see nor deci
   const { proposal_id: id } = await voteOf(task);
   for (const outsider of [eve, signedIn('bob', 'staff')]) {
     for (const query of ['', 'inbox=true', `task=${task}`]) expect(await list(outsider, query)).toEqual([]);
-    expect((await get(outsider, id)).status).toBe(404);
+    // The answer is true of a vote of others, and the same as for one that does not exist.
+    const other = `${id.slice(0, -1)}${id.endsWith('Z') ? 'Y' : 'Z'}`;
+    const [hidden, unknown] = [await get(outsider, id), await get(outsider, other)];
+    expect([hidden.status, hidden.body.detail]).toEqual([404, expect.stringContaining('for other people')]);
+    expect(unknown.body.detail.replace(other, id)).toBe(hidden.body.detail);
     expect((await approve(outsider, id)).body.code).toBe('NOT_A_VOTER');
   }
   expect((await approve(signedIn('eve', 'staff,oncall'), id)).status).toBe(201);

@@ -1,4 +1,5 @@
 /** `conclave status`: prints a one-page summary of the fleet. */
+import { isVacancyAtMost } from '../../domain/leadership/vacancy.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { byteSize } from '../../lib/byte-size.ts';
 import { counted } from '../../lib/counted.ts';
@@ -39,7 +40,8 @@ async function status(
 function termsText(terms: readonly TermView[]): Printable {
   const rows = terms.map(({ term, leader, sequence, startedAt, endedAt, cause, vacancyMs }) => {
     const lasted = endedAt === null ? null : duration(endedAt - startedAt);
-    return [term, leader, sequence, new Date(startedAt).toISOString(), lasted, cause, duration(vacancyMs)];
+    const vacancy = `${isVacancyAtMost(cause, vacancyMs) ? 'at most ' : ''}${duration(vacancyMs)}`;
+    return [term, leader, sequence, new Date(startedAt).toISOString(), lasted, cause, vacancy];
   });
   return tableOf(['term', 'leader', 'entry', 'since', 'lasted', 'cause', 'leaderless for'], rows);
 }

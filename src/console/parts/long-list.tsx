@@ -199,14 +199,17 @@ function Head<Row>({
       <tr aria-rowindex={1}>
         {ticks !== undefined && (
           <th class="ticked">
-            <input
-              class="tick"
-              type="checkbox"
-              aria-label={`Select all ${count(total)}`}
-              checked={ticks.isAll}
-              indeterminate={hasSome}
-              onChange={() => onTick?.(ticks.isAll || hasSome ? noTicks : allTicks)}
-            />
+            <label>
+              <input
+                class="tick"
+                type="checkbox"
+                aria-label={`Select all ${count(total)}`}
+                checked={ticks.isAll}
+                indeterminate={hasSome}
+                onChange={() => onTick?.(ticks.isAll || hasSome ? noTicks : allTicks)}
+              />
+              <span aria-hidden="true">Select all {count(total)}</span>
+            </label>
           </th>
         )}
         {columns.map(({ head, isNumber = false }, index) => (

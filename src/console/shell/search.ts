@@ -49,7 +49,9 @@ export async function search(text: string, show: (results: Results) => void): Pr
   const rest = await slow;
   // Enter opens the first finding, so the offer to search the archive follows every real match.
   const rankOf = ({ to }: Finding): number => Number(to.filter?.['status'] === 'archived');
-  const findings = [...quick.findings, ...rest.findings].sort((a, b) => rankOf(a) - rankOf(b));
+  const isNew = ({ to }: Finding): boolean =>
+    !quick.findings.some((each) => each.to.id !== undefined && each.to.id === to.id);
+  const findings = [...quick.findings, ...rest.findings.filter(isNew)].sort((a, b) => rankOf(a) - rankOf(b));
   show({ findings, problem: quick.problem ?? rest.problem });
 }
 
@@ -197,18 +199,23 @@ function findingOf({ task_id: id, task_type: type, name, target, status, waiting
   };
 }
 
-/** The task with this id, or the latest ones with this name. */
+/** The task with this id, or the latest ones with this name. A name is looked up exactly, so the usual letter cases are tried too. */
 async function addressed(text: string): Promise<readonly Finding[]> {
   if (isRecordId(text)) return [findingOf(await read<Task>(`tasks/${text.toUpperCase()}?previews=true`))];
-  const { items } = await read<Page<Task>>('tasks', { name: text, limit: EACH, order: 'newest', preview: 0 });
-  return items.map(findingOf);
+  for (const name of new Set([text, text.toLowerCase(), text.toUpperCase()])) {
+    const { items } = await read<Page<Task>>('tasks', { name, limit: EACH, order: 'newest', preview: 0 });
+    if (items.length > 0) return items.map(findingOf);
+  }
+  return [];
 }
 
 async function tasks(text: string): Promise<readonly Finding[]> {
   if (isRecordId(text)) return [];
   const { items: matches, statistics } = await containing(text);
   if (matches.length === 0 && statistics?.archived_runs !== undefined) return [archiveSearch(text)];
-  const found = matches.filter(({ name }) => name !== text).map(findingOf);
+  const rankOf = ({ name = '' }: Task): number =>
+    name.toLowerCase().startsWith(text.toLowerCase()) ? name.length : Number.MAX_SAFE_INTEGER;
+  const found = matches.toSorted((a, b) => rankOf(a) - rankOf(b)).map(findingOf);
   if (matches.length < EACH) return found;
   const to = { view: 'tasks', filter: { status: 'all', search: text } } as const;
   return [...found, { glyph: 'find', text: `All tasks that contain ${text}`, kind: 'list', to }];

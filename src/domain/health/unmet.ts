@@ -25,3 +25,13 @@ export function unmetRemedy({ requirement, lack }: Unmet, fleet: string): string
   const remedy = textsForLack(lack).remedy?.(lack, requirement);
   return remedy === undefined ? undefined : withFleetOption(remedy, fleet);
 }
+
+/** The narrowest filter of a task list that has these tasks. */
+export function unmetFilter({ requirement: { type, capabilities }, lack }: Unmet): {
+  type: string;
+  status: string;
+  capability?: string;
+} {
+  const capability = 'capability' in lack ? lack.capability : capabilities[0];
+  return { type, status: 'pending', ...(capability !== undefined && { capability }) };
+}

@@ -5,6 +5,7 @@
  */
 import { errorText } from '../base/error-text.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { isUndoName } from './undos.ts';
 import { recordKinds } from './step-kinds.ts';
 import { failureLine, valueLine, type Saved } from './workflow-outline.ts';
 import type { FailedTry } from './workflows-model.ts';
@@ -204,6 +205,8 @@ function attemptTries({ attempts, saved, runningSteps }: TrySources, logged: Rea
     const status = outcome === null ? 'running' : (statusAtEnd[outcome] ?? 'unfinished');
     if ((!isPlain && status !== 'failed') || blame?.isStored === true) return [];
     const step = blame?.step ?? null;
+    // The record of an undo has its last try too.
+    if (step !== null && isUndoName(step)) return [];
     return {
       step,
       number: step === null ? attempt : undefined,

@@ -14,6 +14,10 @@ export function undoNameOf(name: string, use: number): string {
   return use === 1 ? `${name} (undo)` : `${name} (undo ${use})`;
 }
 
+export function isUndoName(name: string): boolean {
+  return / \(undo( \d+)?\)$/.test(name);
+}
+
 interface Noted {
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;

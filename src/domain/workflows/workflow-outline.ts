@@ -5,6 +5,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { ACTOR_MESSAGE } from '../base/actor-tasks.ts';
 import { isRecord } from '../base/fields.ts';
+import { isUndoName } from './undos.ts';
 import type { UndoState } from './undo-states.ts';
 import type { JournalMark } from './workflows-model.ts';
 import { isDoneOnceStored, isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
@@ -147,12 +148,16 @@ function unsaved(name: string): Pick<WorkflowStep, 'name' | 'kind' | 'isWait' | 
   return { name, kind: 'step', isWait: false, summary: '' };
 }
 
-/** The record of a step's tries does not count those that ended an attempt: the last one, which each retry of the task repeats. */
+/**
+ * The record of a step's tries does not count those that ended an attempt: the last one, which each retry of the task repeats. That of an
+ * undo counts all, because the other undos run before the attempt ends.
+ */
 function triesText(saved: readonly Saved[], { attempts = [] }: Owner, step: string): string {
   const { tries = 0, startedAt = 0 } =
     saved.find(({ name, kind }) => name === step && kind === recordKinds.try) ?? {};
   const last = attempts.filter(({ blame, endedAt }) => blame?.step === step && (endedAt ?? 0) >= startedAt);
-  return tries === 0 ? '' : `${tries + Math.max(1, last.length)} tries: `;
+  const total = isUndoName(step) ? tries : tries + Math.max(1, last.length);
+  return tries === 0 || total === 1 ? '' : `${total} tries: `;
 }
 
 /** How many of the listed attempts were tries: one that ends in a wait is none. */

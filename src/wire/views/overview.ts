@@ -38,6 +38,7 @@ const findingFields = {
     Described('filter for the affected tasks', {
       type: Type.Optional(Text('a task type')),
       status: Type.Optional(Text('a task status, or open')),
+      capability: Type.Optional(Text('a required capability')),
       state: Type.Optional(Text('a state')),
       step: Type.Optional(Text('a step')),
       cause: Type.Optional(Text('id of a group of failures')),

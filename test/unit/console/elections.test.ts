@@ -5,9 +5,11 @@ import { marksOf, placeIn, ticksOf } from '../../../src/console/parts/axis.ts';
 import {
   breaksOf,
   lensOf,
+  missingTermText,
   placed,
   termSpansOf,
   vacanciesOf,
+  vacancyText,
   type Note,
 } from '../../../src/console/views/elections/term-spans.ts';
 
@@ -29,7 +31,25 @@ it("a term's span ends at the next vacancy, and the last lasts until now unless 
   ];
   expect(reigns(null)).toEqual([...before, ['a', 50_000, 60_000, true]]);
   expect(reigns(55_000)).toEqual([...before, ['a', 50_000, 55_000, false]]);
-  expect(vacanciesOf(terms, { from: 5_000, to: 60_000 })).toEqual({ elections: 2, ms: 1_000 });
+  expect(vacanciesOf(terms, { from: 5_000, to: 60_000 })).toEqual({ elections: 2, text: '1.0 s' });
+});
+
+it('the time without a leader is an upper bound if nobody can have seen the death', () => {
+  const unseen = term(4, 'c', 100_000, 46_000);
+  expect(vacancyText(unseen)).toBe('at most 46 s');
+  expect(vacanciesOf([...terms, unseen], { from: 0, to: HOUR }).text).toBe('at most 47 s');
+  expect(lensOf({ term: unseen, before: terms[2] }, []).notes[0].text).toBe('a was last seen');
+  expect(vacancyText({ ...unseen, cause: 'handover' })).toBe('46 s');
+  expect(vacancyText({ cause: 'leader.silent', vacancy_ms: 3_100 })).toBe('3.1 s');
+});
+
+it.each([
+  [null, null],
+  ['3', null],
+  ['1', 'Term 1 is no longer kept. This is the latest, term 3.'],
+  ['9', 'Term 9 does not exist. This is the latest, term 3.'],
+])('a link to term %s has the notice %s', (id, notice) => {
+  expect(missingTermText(id, terms.slice(1))).toBe(notice);
 });
 
 it('elections close in time share a label', () => {

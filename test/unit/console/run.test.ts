@@ -1,7 +1,7 @@
 /** The time axis of a run's waterfall, the names of an instance's events, and the folding of large charts. */
 import { expect, test } from 'vitest';
 import { diagramOf, type Arrow } from '../../../src/console/views/machines/diagram.ts';
-import { eventName } from '../../../src/console/views/machines/event-names.ts';
+import { eventName, whyNoEvent } from '../../../src/console/views/machines/event-names.ts';
 import { foldableIn, folded } from '../../../src/console/views/machines/folding.ts';
 import { labelOf, litBy } from '../../../src/console/views/machines/lit.ts';
 import { axisOf, labelsOn, placeOn } from '../../../src/console/views/run/folded-axis.ts';
@@ -75,4 +75,13 @@ test('an unfolded large chart has every arrow, and none crosses the border of a 
   const { arrows, parents } = folded(order, foldableIn(order), []);
   expect(new Set(arrows.flatMap(({ parts = [] }) => parts))).toEqual(new Set(order.arrows));
   expect(arrows.filter(({ from, to }) => parents.get(from) !== parents.get(to)).map(nameOf)).toEqual([]);
+});
+
+test.each([
+  [5, 'is no longer kept'],
+  [10, null],
+  [901, 'does not exist'],
+  [NaN, 'does not exist'],
+])('a link to event %d, which is not loaded: %s', (number, why) => {
+  expect(whyNoEvent(number, { first: 10, latest: 900 })).toBe(why);
 });

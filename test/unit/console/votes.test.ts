@@ -130,6 +130,31 @@ describe('the bar of a vote', () => {
   });
 });
 
+describe('the vote of a team', () => {
+  const team = { names: [], teams: ['oncall'], approvals: 1, approve: 0, awaited: [], ballots: [] };
+  const textsOf = (proposal: Proposal) =>
+    barsOf(proposal).flatMap(({ segments }) => segments.map(({ text }) => text));
+
+  it("leaves the submitter's own approval out of its bar, and says that it does not count", () => {
+    const ballots = [{ voter: 'ada', team: 'oncall', decision: 'approve', reason: null, at: 0 }];
+    const vote = voteOf('', {
+      submitter: { name: 'ada', is_verified: true },
+      people: { ...team, ballots, awaited_members: 1 },
+    });
+    expect(textsOf(vote)).toEqual(['1 not voted']);
+    expect(ballotRowsOf(vote, []).map(({ name, state }) => [name, state])).toEqual([
+      ['ada', 'not counted'],
+      ['a member of oncall', 'not voted'],
+    ]);
+  });
+
+  it('keeps its bar when it has expired, and says whom it awaited', () => {
+    const vote = voteOf('', { status: 'expired', people: { ...team, approvals: 2, awaited_members: 0 } });
+    expect(textsOf(vote)).toEqual(['2 not voted']);
+    expect(awaitedText(vote, null)).toBe('2 members of oncall');
+  });
+});
+
 describe('the form of a proposal', () => {
   it('asks the agents beside people only if the user says so', () => {
     expect(Object.keys(requestOf({ ...emptyDraft, people: 'grace' }).body)).not.toContain('agents');

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../lib/duration.ts';
 import type { Agent, Downtime, EventHistory, Leadership, Page, Term } from '../../api/shapes.ts';
 import type { Span } from '../../parts/axis.ts';
 import { ActButton } from '../../parts/act-button.tsx';
+import { Icon } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
 import { ask } from '../../parts/question.tsx';
 import { clock, count, duration, plural } from '../../parts/wording.ts';
@@ -13,7 +14,14 @@ import { hrefOf, route } from '../../state/route.ts';
 import { forbids } from '../../state/session.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
 import { Outages } from './outages.tsx';
-import { causeOf, termSpansOf, vacanciesOf, type TermSpan } from './term-spans.ts';
+import {
+  causeOf,
+  missingTermText,
+  termSpansOf,
+  vacanciesOf,
+  vacancyText,
+  type TermSpan,
+} from './term-spans.ts';
 import { TermsDrawing } from './terms-drawing.tsx';
 
 /** Entries fetched after a term-start, to show what followed it. */
@@ -36,6 +44,7 @@ export function Elections() {
         No leader has been elected yet.
       </Nothing>
     );
+  const missing = missingTermText(id, terms);
   const to = shownAt.value;
   const vacantSince = data.has_leader ? null : (overview.value?.leader?.since ?? to);
   const termSpans = termSpansOf(terms, to, vacantSince);
@@ -47,6 +56,11 @@ export function Elections() {
           <Headline of={data} outages={outages} span={span} vacantSince={vacantSince} />
           <Trigger of={data} />
         </div>
+        {missing !== null && (
+          <p role="status">
+            <Icon of="attention" tone="warn" /> {missing}
+          </p>
+        )}
         <TermsDrawing
           {...{ terms, termSpans, span, chosen, vacantSince }}
           lines={entries.flatMap(({ lines }) => lines)}
@@ -71,7 +85,7 @@ interface HeadlineProps {
 function Headline({ of, outages, span, vacantSince }: HeadlineProps) {
   const { leader_id: leader, term, terms } = of;
   const since = vacantSince ?? terms.at(-1)?.started_at ?? span.to;
-  const { elections, ms } = vacanciesOf(terms, span);
+  const { elections, text } = vacanciesOf(terms, span);
   const outageMs = outages.reduce((sum, each) => (each.to >= span.from ? sum + each.outage_ms : sum), 0);
   const long = duration(span.to - since);
   const isPast = time.value === 'past';
@@ -87,7 +101,7 @@ function Headline({ of, outages, span, vacantSince }: HeadlineProps) {
       <p class="dim">
         Term {term}
         {vacantSince === null ? `, for ${long}` : ` ended ${long} ago`}. {hours}{' '}
-        {plural(elections, 'election')}, {duration(ms)} without a leader.
+        {plural(elections, 'election')}, {text} without a leader.
         {outageMs > 0 && ` NATS was down for ${duration(outageMs)}.`}
       </p>
     </div>
@@ -214,7 +228,7 @@ function Terms({ of, termSpans, now }: TermsProps) {
         )}
       </header>
       <div class="scroll">
-        <table class="table">
+        <table class="table terms">
           <thead>
             <tr>
               <th class="num">Term</th>
@@ -227,7 +241,7 @@ function Terms({ of, termSpans, now }: TermsProps) {
           </thead>
           <tbody>
             {shown.map((each) => {
-              const { term, leader, started_at: at, vacancy_ms: ms } = each;
+              const { term, leader, started_at: at } = each;
               const { from = at, to = at } = termSpans.find((termSpan) => termSpan.term === term) ?? {};
               return (
                 <tr key={term} aria-current={String(term) === id ? 'true' : undefined}>
@@ -242,7 +256,7 @@ function Terms({ of, termSpans, now }: TermsProps) {
                   <td>{clock(at, now)}</td>
                   <td>{duration(to - from)}</td>
                   <td class="wide">{causeOf(each)}</td>
-                  <td class="num">{duration(ms)}</td>
+                  <td class="num">{vacancyText(each)}</td>
                 </tr>
               );
             })}

@@ -1,4 +1,6 @@
 /** Computes leader terms and periods without a leader, for the drawings and the table of terms. */
+import { isVacancyAtMost } from '../../../domain/leadership/vacancy.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Line, Term } from '../../api/shapes.ts';
 import type { Span } from '../../parts/axis.ts';
 import { clockWithMs, count, duration, plural } from '../../parts/wording.ts';
@@ -31,15 +33,30 @@ export function termSpansOf(
   });
 }
 
+type Vacancy = Pick<Term, 'vacancy_ms'> & { readonly cause: string | null };
+
+/** The whole time without a leader before these terms, such as `84 ms` or `at most 46 s`. */
+export function vacancyText(...terms: readonly Vacancy[]): string {
+  const isAtMost = terms.some(({ cause, vacancy_ms: ms }) => isVacancyAtMost(cause, ms));
+  return `${isAtMost ? 'at most ' : ''}${duration(sumOf(terms, (each) => each.vacancy_ms))}`;
+}
+
+/** The notice for an address that names a term which is not among `terms`, or null. */
+export function missingTermText(id: string | null, terms: readonly Term[]): string | null {
+  const [oldest, latest] = [terms[0]?.term ?? 0, terms.at(-1)?.term ?? 0];
+  if (id === null || terms.some(({ term }) => String(term) === id)) return null;
+  const why = Number(id) >= 1 && Number(id) < oldest ? 'is no longer kept' : 'does not exist';
+  return `Term ${id} ${why}. This is the latest, term ${latest}.`;
+}
+
 /** The number of elections that ended within the span, and their total time without a leader. */
 export function vacanciesOf(
   terms: readonly Term[],
   { from, to }: Span,
-): { readonly elections: number; readonly ms: number } {
+): { readonly elections: number; readonly text: string } {
   const ended = terms.filter(({ started_at: at }) => at >= from && at <= to);
   // The fleet did not exist before its first term.
-  const ms = ended.reduce((sum, each) => (each.term === 1 ? sum : sum + each.vacancy_ms), 0);
-  return { elections: ended.length, ms };
+  return { elections: ended.length, text: vacancyText(...ended.filter(({ term }) => term > 1)) };
 }
 
 /** A mark for one election, or for several whose labels would overlap. */
@@ -64,7 +81,7 @@ export function breaksOf(
     const times = group.map(({ vacancy_ms: ms }) => ms);
     const text =
       group.length < 3
-        ? times.map((ms) => duration(ms)).join(', ')
+        ? group.map((each) => vacancyText(each)).join(', ')
         : `${group.length} elections, up to ${duration(Math.max(...times))}`;
     return {
       x: Math.min(placeOf(group.at(-1)?.started_at ?? 0), width - halfOf({ text })),
@@ -137,8 +154,10 @@ export function lensOf(
   const length = Math.max(ms, GAP_MS_MIN) / GAP_SHARE;
   const from = vacantAt - LEAD_SHARE * length;
   const span = { from, to: from + length };
-  const first =
-    before === undefined ? 'no leader' : `${before.leader} ${beginnings[term.cause] ?? 'stopped leading'}`;
+  const end = isVacancyAtMost(term.cause, ms)
+    ? 'was last seen'
+    : (beginnings[term.cause] ?? 'stopped leading');
+  const first = before === undefined ? 'no leader' : `${before.leader} ${end}`;
   const after = lines.filter(
     (line) =>
       line.tone !== 'plain' &&

@@ -3,7 +3,7 @@ import type { Line, Term } from '../../api/shapes.ts';
 import { marksOf, placeIn, ticksOf, type Span } from '../../parts/axis.ts';
 import { useSize } from '../../parts/size.ts';
 import { clock, clockWithMs, duration, span as spanWords } from '../../parts/wording.ts';
-import { breaksOf, lensOf, placed, widthOf, type Lens, type TermSpan } from './term-spans.ts';
+import { breaksOf, lensOf, placed, vacancyText, widthOf, type Lens, type TermSpan } from './term-spans.ts';
 
 /** Left margin for the leaders' names. */
 const LEFT = 104;
@@ -81,7 +81,7 @@ function Drawing({ terms, span, chosen, vacantSince, lens, width, hasNotes, ...o
       height={height}
       viewBox={`0 0 ${width} ${height}`}
       role="img"
-      aria-label={`Leaders in the last ${duration(span.to - span.from)}, and the election of term ${chosen.term}: ${duration(chosen.vacancy_ms)} without a leader`}
+      aria-label={`Leaders in the last ${duration(span.to - span.from)}, and the election of term ${chosen.term}: ${vacancyText(chosen)} without a leader`}
     >
       {ticksOf(span, marksIn(width, 8)).map(({ at, text }) => (
         <g key={at}>
@@ -222,7 +222,7 @@ function Near({ terms, termSpan, chosen, lens, width, hasNotes, x, top }: NearPr
   const [vacantX, wonX] = [placeOf(vacantAt), placeOf(chosen.started_at)];
   const endX = placeOf(termSpan?.to ?? chosen.started_at);
   const now = termSpan?.isNow === true ? 'now' : '';
-  const vacant = `no leader for ${duration(chosen.vacancy_ms)}`;
+  const vacant = `no leader for ${vacancyText(chosen)}`;
   const y = top + 68;
   return (
     <>

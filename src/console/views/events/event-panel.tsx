@@ -7,8 +7,10 @@ import { clock, clockWithMs, count, duration } from '../../parts/wording.ts';
 import { useEntries } from '../../state/entries.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
+import { Subject } from '../votes/approval.tsx';
 import { relatedTo, sequenceOf } from './rows.ts';
 import { useSent } from './sent.ts';
+import { voteIn } from './vote-subjects.tsx';
 
 /** Number of surrounding entries searched for related events. */
 const AROUND = 80;
@@ -24,6 +26,7 @@ export function EventPanel({ id, known }: { readonly id: string; readonly known:
   const lines = entries.flatMap((each) => each.lines);
   const index = lines.indexOf(line);
   const causes = relatedTo(line, lines.slice(0, Math.max(0, index)).reverse()).toReversed();
+  const vote = voteIn(line);
   const href = hrefOfSubject(line.about);
   return (
     <Panel
@@ -52,6 +55,7 @@ export function EventPanel({ id, known }: { readonly id: string; readonly known:
           ))}
           <Step of={line} isLast />
         </ol>
+        {vote !== null && <Subject key={vote} id={vote} />}
       </section>
       <Followers of={line} lines={index < 0 ? [] : lines.slice(index + 1)} />
       <Sent of={line} />

@@ -23,6 +23,7 @@ import {
 } from './rows.ts';
 import { withoutRepeats } from './repeats.ts';
 import { useSearched, type Searched } from './searched.ts';
+import { LineDetail, useVoteSubjects, voteIn } from './vote-subjects.tsx';
 import { zoneText } from '../../../lib/parse/local-time.ts';
 import { rangeAround } from '../../../wire/views/landmarks.ts';
 import { errorIn, isOfVote } from '../../../wire/views/repeated-errors.ts';
@@ -61,7 +62,7 @@ const columns: readonly Column<Row>[] = [
     head: 'Details',
     cell: ({ line, folded, repeats }) => {
       if (folded !== null) return <Counts of={folded} />;
-      if (line === null || repeats === undefined) return line?.detail;
+      if (line === null || repeats === undefined) return line && <LineDetail line={line} />;
       return (
         <>
           <b>{repeatsText(repeats, isOfVote(line))}</b> {errorIn(line)}
@@ -122,6 +123,7 @@ export function Events() {
     // A search lists every occurrence.
     return text === '' ? withoutRepeats(matching, isComplete) : matching;
   }, [rows, kind, text, data, isActive, hasRoutine, isComplete]);
+  useVoteSubjects(shown.some(({ line }) => voteIn(line) !== null));
   const see = (first: number, last: number): void => {
     // Repeats add no rows, so a list that they keep short would load the whole ledger.
     const mayLoad = first > 0 || all.length < UNSCROLLED_MAX;

@@ -5,29 +5,33 @@ import { clock, duration } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
 import { isOutdated, time } from '../../state/shown.ts';
+import { vacancyText } from '../elections/term-spans.ts';
 
 type Led = NonNullable<Overview['leader']>;
 
 export function Leader({ fleet }: { readonly fleet: Overview }) {
   const { leader, status } = fleet;
   if (leader === null) return <h1 class="sr">Fleet</h1>;
+  const vacancy = vacancyText({ cause: status.election.cause, vacancy_ms: leader.vacancy_ms });
   return leader.is_there ? (
-    <TermSpan leader={leader} term={status.term} at={fleet.at} />
+    <TermSpan leader={leader} term={status.term} vacancy={vacancy} at={fleet.at} />
   ) : (
-    <Vacancy leader={leader} fleet={fleet} />
+    <Vacancy leader={leader} fleet={fleet} last={vacancy} />
   );
 }
 
 function TermSpan({
   leader,
   term,
+  vacancy,
   at,
 }: {
   readonly leader: Led;
   readonly term: number;
+  readonly vacancy: string;
   readonly at: number;
 }) {
-  const { id, since, cause, previous, vacancy_ms: vacancyMs, next } = leader;
+  const { id, since, cause, previous, next } = leader;
   const isPast = time.value === 'past';
   const isKnown = isPast || !isOutdated.value;
   const long =
@@ -47,10 +51,7 @@ function TermSpan({
         {cause}
         {previous !== null && (
           <>
-            :{' '}
-            <a href={hrefOf({ view: 'elections', id: String(term) })}>
-              {duration(vacancyMs)} without a leader
-            </a>
+            : <a href={hrefOf({ view: 'elections', id: String(term) })}>{vacancy} without a leader</a>
           </>
         )}
       </p>
@@ -63,8 +64,16 @@ function TermSpan({
   );
 }
 
-function Vacancy({ leader, fleet }: { readonly leader: Led; readonly fleet: Overview }) {
-  const { since, vacancy_ms: lastMs, next } = leader;
+function Vacancy({
+  leader,
+  fleet,
+  last,
+}: {
+  readonly leader: Led;
+  readonly fleet: Overview;
+  readonly last: string;
+}) {
+  const { since, next } = leader;
   const isPast = time.value === 'past';
   const long =
     time.value === 'stale'
@@ -79,7 +88,7 @@ function Vacancy({ leader, fleet }: { readonly leader: Led; readonly fleet: Over
       </h1>
       {latest !== undefined && <p>{latest}</p>}
       {next !== null && latest === undefined && <p>{next} is next in line</p>}
-      <p>The last change of leader took {duration(lastMs)}</p>
+      <p>The last change of leader took {last}</p>
     </div>
   );
 }

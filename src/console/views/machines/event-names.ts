@@ -27,3 +27,12 @@ export function noMoveOf(event: InstanceEvent): 'refused' | 'ignored' | null {
   if (event.is_refused === true) return 'refused';
   return event.is_ignored ? 'ignored' : null;
 }
+
+/** Why the event with this number is not among the loaded ones, or null if it can be loaded. `latest` is the last of the moment shown. */
+export function whyNoEvent(
+  number: number,
+  { first, latest }: Record<'first' | 'latest', number>,
+): string | null {
+  if (!Number.isInteger(number) || number < 1 || number > latest) return 'does not exist';
+  return number < first ? 'is no longer kept' : null;
+}

@@ -8,7 +8,7 @@ import { useKeys } from '../../state/keys.ts';
 import { go, route } from '../../state/route.ts';
 import type { Diagram } from './diagram.ts';
 import { EventData } from './event-data.tsx';
-import { eventName, noMoveOf } from './event-names.ts';
+import { eventName, noMoveOf, whyNoEvent } from './event-names.ts';
 import { moveOf } from './instance.ts';
 import { OnlyTransitions, showsOnlyTransitions } from './only-transitions.tsx';
 import { causeOf } from './lit.ts';
@@ -86,6 +86,27 @@ export function History({ task, diagram, history, events, length, selected, onMo
         </p>
       )}
     </Section>
+  );
+}
+
+/** For an address that names an event which is not among `events`. `onLoad` gets how many events must be loaded. */
+export function MissingEvent({
+  history,
+  events,
+  onLoad,
+}: Pick<Props, 'history' | 'events'> & { readonly onLoad: (length: number) => void }) {
+  const { event = '' } = route.value.filter;
+  const latest = events[0]?.number ?? 0;
+  const why = whyNoEvent(Number(event), { first: history.first, latest });
+  return (
+    <p role="status">
+      <Icon of="attention" tone="warn" /> Event {event} {why ?? 'is not loaded'}, so this is the latest state.{' '}
+      {why === null && (
+        <button class="inline" onClick={() => onLoad(latest - Number(event) + 1)}>
+          Load it
+        </button>
+      )}
+    </p>
   );
 }
 

@@ -8,7 +8,7 @@ import { at, hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { Canvas } from './canvas.tsx';
 import { diagramOf, isOfChild, type Diagram } from './diagram.ts';
-import { History } from './history.tsx';
+import { History, MissingEvent } from './history.tsx';
 import { HISTORY_PAGE, useHistory } from './history-pages.ts';
 import { instanceOf, positionAfter, takenMoves, timersByState, versionOf } from './instance.ts';
 import { InstanceAside, timeLeft } from './instance-aside.tsx';
@@ -118,6 +118,9 @@ export function UserMachine({ type }: { readonly type: string }) {
           {of === null && current !== null && <Totals of={current} />}
           <span class="dim">{problem ?? noInstance ?? noHistory}</span>
         </p>
+        {history !== null && event === undefined && filter['event'] !== undefined && (
+          <MissingEvent {...{ history, events }} onLoad={setLength} />
+        )}
         <Canvas
           name={type}
           noun="instance"

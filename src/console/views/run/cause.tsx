@@ -14,7 +14,7 @@ import { statusLineOf } from '../tasks/status-line.ts';
 import { taskHref, titleOf, shortTitleOf } from '../tasks/task-link.ts';
 import { Repairs } from './repairs.tsx';
 import { isPlainRetryLeading } from './retrying.tsx';
-import { RowActions } from './row-actions.tsx';
+import { rerunStep, RowActions } from './row-actions.tsx';
 import type { RunRow } from './rows.ts';
 import { originOf, type RunTree, repairableOf } from './run.ts';
 import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
@@ -52,7 +52,11 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
         {(row ?? rows[0]) !== undefined && (
           <RowActions row={row ?? (rows[0] as RunRow)} isLeading={isLeading} {...named} />
         )}
-        <Repairs task={run.task} workflow={run.workflow} isLeading={isLeading && row === undefined} />
+        <Repairs
+          task={run.task}
+          workflow={run.workflow}
+          isLeading={isLeading && (row === undefined || rerunStep(row) === null)}
+        />
       </div>
     </Failure>
   );

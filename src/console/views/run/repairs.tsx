@@ -77,7 +77,10 @@ export function Repairs(props: {
       )
     );
   }
-  const skip = skipOf(task, workflow);
+  // A run that is partly undone takes only a plain retry, and one that is undone only `fresh`.
+  const undoing = task.waiting?.undoing;
+  if (undoing === 'begun') return null;
+  const skip = undoing === undefined ? skipOf(task, workflow) : null;
   return (
     <>
       <Repair

@@ -61,9 +61,9 @@ export function RowActions({
 }
 
 /** Null unless the leader would accept the row as the step to retry from. */
-function rerunStep({ run: { task }, subject }: RunRow): string | null {
+export function rerunStep({ run: { task }, subject }: RunRow): string | null {
   if (subject.kind !== 'step' || subject.attempt !== undefined || !isRepairable(task)) return null;
-  return subject.step.name;
+  return task.waiting?.undoing === undefined ? subject.step.name : null;
 }
 
 function rerun(change: Writer, { run: { task, workflow }, label }: RunRow, from: string): Promise<void> {

@@ -21,6 +21,7 @@ import { TaskIndex } from '../tasks/indexed-fields.tsx';
 import { Output } from '../tasks/output.tsx';
 import { Actions, factsOf, Holds, Standing, Values } from '../tasks/task-panel.tsx';
 import { BlockerChances, Failed, Waiting } from './cause.tsx';
+import { Namesake } from './namesake.tsx';
 import { RefusedMessages, useRefusedMessages } from './refused-messages.tsx';
 import { RowPanel } from './row-panel.tsx';
 import { rowsOf, type RunRow } from './rows.ts';
@@ -76,7 +77,7 @@ export function RunPage({ id }: { readonly id: string }) {
     );
   const { task, workflow } = run;
   const call = currentCallOf(run);
-  // The log of what has failed belongs beside its error.
+  // The log of what has failed comes first. It is below the timeline, which it would move when it arrives.
   const loud = task.status === 'failed' ? originOf(run).task : null;
   return (
     <div class="sheet run">
@@ -101,15 +102,28 @@ export function RunPage({ id }: { readonly id: string }) {
             />
           )}
           <BlockerChances of={why?.blockers} />
-          {loud !== null && <Output key={loud.task_id} task={loud} />}
         </div>
         {rows.length > 0 && (
-          <Waterfall rows={rows} open={open?.key ?? null} onOpen={({ key }) => select(key)} onFold={onFold} />
+          <Waterfall
+            rows={rows}
+            recorded={recorded}
+            open={open?.key ?? null}
+            onOpen={({ key }) => select(key)}
+            onFold={onFold}
+          />
+        )}
+        {loud !== null && (
+          <div class="beside">
+            <Output key={loud.task_id} task={loud} />
+          </div>
         )}
         {isActor(task) ? (
           <div class="beside actor">
             <div>
-              <Context id={task.task_id} title="State" />
+              <Context
+                id={task.task_id}
+                title={task.ended_at === null || task.status === 'failed' ? 'State' : 'Last state'}
+              />
               <TaskIndex task={task} />
               <CallForm task={task} workflow={workflow} />
               <LatestEvents id={task.task_id} />
@@ -187,6 +201,7 @@ function Heading(props: {
           <p>
             <Standing task={task} why={why} /> {problem !== null && <span class="bad">{problem}</span>}
           </p>
+          <Namesake task={task} />
         </div>
         <div class="pair">
           {task.waiting?.kind === 'machine' && (

@@ -13,6 +13,8 @@ import { taskHref } from '../tasks/task-link.ts';
 
 interface Props {
   readonly rows: readonly RunRow[];
+  /** The same rows without what the log adds later. They set the axis, so that no bar moves then. */
+  readonly recorded: readonly RunRow[];
   /** The key of the row whose panel is open. */
   readonly open: string | null;
   readonly onOpen: (row: RunRow) => void;
@@ -34,8 +36,8 @@ const glyphs: Readonly<Record<RowState, Glyph>> = {
 const keyOf = ({ key }: RunRow): string => key;
 const percent = (share: number): string => `${(100 * share).toFixed(3)}%`;
 
-export function Waterfall({ rows, open, onOpen, onFold }: Props) {
-  const axis = useMemo(() => axisOf(rows), [rows]);
+export function Waterfall({ rows, recorded, open, onOpen, onFold }: Props) {
+  const axis = useMemo(() => axisOf(recorded), [recorded]);
   const columns = useMemo(
     (): readonly Column<RunRow>[] => [
       { head: 'Step', cell: (row) => <Name row={row} onFold={onFold} /> },

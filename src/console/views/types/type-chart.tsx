@@ -8,7 +8,7 @@ import { useSize } from '../../parts/size.ts';
 import { clock, count, minute, span } from '../../parts/wording.ts';
 import { SLOW_PAUSE_MS, useFetched, type Fetched } from '../../state/fetched.ts';
 import { go, route } from '../../state/route.ts';
-import { isMoving, shownAt } from '../../state/shown.ts';
+import { isMoving, shownAt, time } from '../../state/shown.ts';
 
 type Answer = Pick<History, 'from' | 'step_ms' | 'oldest'> & { readonly of_type?: TypeHistory };
 type Deployment = TypeHistory['deployments'][number];
@@ -33,8 +33,9 @@ function chosenPeriod(): (typeof periods)[number] {
 export function useTypeHistory(type: string): Fetched<Answer> {
   const { ms, steps } = chosenPeriod();
   // The range is chosen for each request, so that the chart stays in sight when a minute ends.
-  const reader = (path: string, _: Query, abort: AbortSignal): Promise<Answer> => {
-    const to = (Math.floor(shownAt.peek() / MINUTE_MS) + 1) * MINUTE_MS;
+  const reader = (path: string, { at: entry }: Query, abort: AbortSignal): Promise<Answer> => {
+    // The server counts whole minutes, and the rest of a past moment's minute had not happened yet.
+    const to = (Math.floor(shownAt.peek() / MINUTE_MS) + Number(entry === null)) * MINUTE_MS;
     return read<Answer>(path, { type, from: to - ms, to, steps }, abort);
   };
   // The time of a past entry is known only once its overview has arrived.
@@ -102,11 +103,12 @@ export function TypeChart({
   );
 }
 
-function noteOf({ from, oldest, of_type: own }: Answer): string {
+function noteOf({ from, step_ms: stepMs, oldest, of_type: own }: Answer): string {
   if (own === undefined) return 'The fleet has too many types to count this one.';
   const begin = oldest !== null && oldest.sequence > 1 && oldest.at > from;
   return [
     ...own.deployments.slice(-DEPLOYMENTS_NAMED).map((each) => `${deploymentText(each)}.`),
+    ...(time.value === 'past' ? [`Counted until ${minute(from + own.failed.length * stepMs)}.`] : []),
     ...(begin ? [`The history begins at ${clock(oldest.at, shownAt.value)}.`] : []),
   ].join(' ');
 }

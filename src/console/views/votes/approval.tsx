@@ -151,6 +151,16 @@ export function BallotDoubt({ id }: { readonly id: string }) {
   );
 }
 
+function tooLateText({ status }: Proposal): string {
+  return `This ballot was not counted: the vote has ended as ${status}.`;
+}
+
+async function notCounted(id: string, cause: Refusal): Promise<Error> {
+  const now = await read<Proposal>(pathOf(id)).catch(() => null);
+  const hasEnded = now !== null && now.status !== 'open';
+  return new Error(hasEnded ? tooLateText(now) : `This ballot was not counted: ${cause.message}`, { cause });
+}
+
 /** The dialog is built from a fresh read of the proposal, and does not change while it is open. */
 export async function confirmBallot(
   id: string,
@@ -159,6 +169,7 @@ export async function confirmBallot(
 ): Promise<void> {
   const { decision } = ballot;
   const proposal = await read<Proposal>(pathOf(id));
+  if (proposal.status !== 'open') throw new Error(tooLateText(proposal));
   const taskPath = taskToRead(proposal);
   const task = taskPath === null ? taskIn(proposal) : await read<Task>(taskPath);
   // A submitter may write any description, so the question names the task itself.
@@ -175,7 +186,8 @@ export async function confirmBallot(
       try {
         await change('POST', `${pathOf(id)}/ballots`, ballot);
       } catch (cause) {
-        if (!(cause instanceof Unconfirmed || (cause instanceof Refusal && cause.status >= 500))) throw cause;
+        if (cause instanceof Refusal && cause.status < 500) throw await notCounted(id, cause);
+        if (!(cause instanceof Unconfirmed || cause instanceof Refusal)) throw cause;
         inDoubt.value = id;
         throw new Unconfirmed(IN_DOUBT, { cause });
       }

@@ -2,14 +2,14 @@
 import { errorIn, isErrorBallot } from '../../../migrations/error-ballots.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 import { count, plural } from '../../parts/wording.ts';
-import type { Decision } from './ballot.ts';
-import { awaitedMembersOf, awaitedPeopleOf } from './subject.ts';
+import { missingPeopleOf, uncountedApproversOf, type Decision } from './ballot.ts';
+import { awaitedMembersOf } from './subject.ts';
 
 /** The result of an `ask` has no times. */
 export type CastBallot = Omit<Proposal['ballots'][number], 'at'> & { readonly at?: number };
 
 export interface BallotRow {
-  readonly state: Decision | 'error' | 'not voted' | 'no agent';
+  readonly state: Decision | 'error' | 'not voted' | 'not counted' | 'no agent';
   readonly choice?: string | undefined;
   /** The seat, or else the voter. */
   readonly name: string;
@@ -46,9 +46,18 @@ export function ballotRowsOf(proposal: Proposal, members: Overview['members']): 
     note: status === 'open' ? note : '',
     isAwaited: true,
   });
+  const uncounted = uncountedApproversOf(proposal);
+  const marked = (row: BallotRow): BallotRow =>
+    uncounted.includes(row.name)
+      ? {
+          ...row,
+          state: 'not counted',
+          note: ['approves their own request', row.note].filter(Boolean).join(': '),
+        }
+      : row;
   const ofPeople = [
-    ...(people?.ballots ?? []).map(rowOfBallot),
-    ...awaitedPeopleOf(proposal).map((name) => awaited(name, 'named approver')),
+    ...(people?.ballots ?? []).map(rowOfBallot).map(marked),
+    ...missingPeopleOf(proposal).awaited.map((name) => awaited(name, 'named approver')),
     ...awaitedMembersOf(proposal).map((name): BallotRow => ({ state: 'not voted', name, note: '' })),
   ];
   if (panel !== undefined) return [...ofPeople, ...panel.seats.map((seat) => rowOfSeat(seat, proposal))];

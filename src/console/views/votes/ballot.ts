@@ -1,9 +1,11 @@
 /** Predicts the effect of a ballot, using the fleet's own quorum rules. */
 import {
   approvalCounts,
+  countPeople,
   finalOutcome,
   needingSecond,
   outcomeNow,
+  type PeopleTally,
   type Votes,
 } from '../../../domain/votes/people.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
@@ -86,6 +88,26 @@ export function loneRequestersOf(proposal: Proposal): string[] {
   const isAsked = (sender: string): boolean =>
     people.teams !== undefined || !people.names.every(approvalCounts(people, { sender }, []));
   return needingSecond(people, spec).filter(isAsked);
+}
+
+/** The people whose approval is stored and does not count, because it is of their own request. */
+export function uncountedApproversOf(proposal: Proposal): string[] {
+  const { spec } = votesWith(proposal);
+  const approvers = (proposal.people?.ballots ?? []).flatMap(({ voter, decision }) =>
+    decision === 'approve' ? voter : [],
+  );
+  if (spec.people === null) return [];
+  const counts = approvalCounts(spec.people, spec, approvers);
+  return approvers.filter((name) => !counts(name));
+}
+
+/** The people whom an open vote awaits, or for whom an expired one has waited in vain. The API names them only while it is open. */
+export function missingPeopleOf(proposal: Proposal): Pick<PeopleTally, 'awaited' | 'awaitedMembers'> {
+  const { people, status } = proposal;
+  if (people === null || status !== 'expired')
+    return { awaited: people?.awaited ?? [], awaitedMembers: people?.awaited_members ?? 0 };
+  const { spec, peopleBallots } = votesWith(proposal);
+  return countPeople(people, peopleBallots, spec);
 }
 
 function panelText({ seats, needs, choices }: NonNullable<Proposal['panel']>): string {

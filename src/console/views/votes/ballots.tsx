@@ -22,6 +22,7 @@ const marks: Readonly<Record<BallotRow['state'], { readonly of: Glyph; readonly 
   abstain: { of: 'abstain', tone: 'dim' },
   error: { of: 'attention', tone: 'warn' },
   'no agent': { of: 'attention', tone: 'warn' },
+  'not counted': { of: 'none', tone: 'warn' },
   'not voted': { of: 'notvoted', tone: 'dim' },
 };
 

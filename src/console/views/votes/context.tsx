@@ -1,12 +1,12 @@
 /** The sidebar of a vote: its waiting task, and earlier votes on the same type of task. */
 import type { Explanation, Page, Proposal, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
-import { clock, duration } from '../../parts/wording.ts';
+import { duration } from '../../parts/wording.ts';
 import { SLOW_PAUSE_MS, useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { barsOf } from './shares.ts';
-import { markOf } from './vote-list.tsx';
+import { markOf, openedText } from './vote-list.tsx';
 import { titleOf } from '../tasks/task-link.ts';
 import { headingOfVote } from './subject.ts';
 import { SUBJECT_LENGTH } from '../../../domain/votes/vote-title.ts';
@@ -73,7 +73,7 @@ function ableText(agents: readonly string[]): string {
 }
 
 function Before({ proposal }: { readonly proposal: Proposal }) {
-  const { proposal_id: id, status, decided_at: at } = proposal;
+  const { proposal_id: id, status } = proposal;
   const { glyph } = markOf(status);
   const { title, subject } = headingOfVote(proposal);
   // The segment with the most weight.
@@ -89,7 +89,7 @@ function Before({ proposal }: { readonly proposal: Proposal }) {
           {most !== undefined && status !== 'withdrawn' && `: ${most.text}`}
         </small>
       </p>
-      <time>{at !== null && clock(at, shownAt.value)}</time>
+      <time>{openedText(proposal)}</time>
     </li>
   );
 }

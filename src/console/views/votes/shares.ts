@@ -3,6 +3,7 @@ import { decisions } from '../../../domain/base/statuses.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
+import { missingPeopleOf } from './ballot.ts';
 
 export interface Segment {
   readonly kind: '' | 'against' | 'neither' | 'errors' | 'open';
@@ -34,18 +35,23 @@ export function barsOf(proposal: Proposal): readonly Bar[] {
     bars.push({ segments, needed: quorum, needs: `quorum ${Math.round(100 * quorum)} %` });
   }
   if (people !== null) {
-    const { names, approvals, ballots } = people;
-    const counts = decisions.map(
-      (decision) => ballots.filter((ballot) => ballot.decision === decision).length,
+    const { names, approvals, approve, ballots } = people;
+    // An approval that does not count, such as the submitter's own, has no part of the bar.
+    const counts = decisions.map((decision) =>
+      decision === 'approve' ? approve : ballots.filter((ballot) => ballot.decision === decision).length,
     );
     const named = ballots.filter(({ team }) => team === undefined).length;
-    const open = names.length - named + (people.awaited_members ?? 0);
+    const open = names.length - named + missingPeopleOf(proposal).awaitedMembers;
     const shares = [...counts, 0, open].map(equalShare);
     bars.push({
       segments: segmentsOf(shares),
       needed: Math.min(
         1,
-        (approvals + (counts[0] ?? 0) - people.approve) / Math.max(1, ballots.length + open),
+        approvals /
+          Math.max(
+            1,
+            sumOf(shares, ({ weight }) => weight),
+          ),
       ),
       needs: approvals === 1 ? 'one person must approve' : `${count(approvals)} people must approve`,
     });

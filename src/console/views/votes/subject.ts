@@ -3,6 +3,7 @@ import { headingOf } from '../../../domain/votes/vote-title.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { membersText } from '../../../domain/votes/people.ts';
+import { missingPeopleOf } from './ballot.ts';
 
 export function headingOfVote(proposal: Proposal): ReturnType<typeof headingOf> {
   const {
@@ -18,16 +19,9 @@ export function headingOfVote(proposal: Proposal): ReturnType<typeof headingOf> 
 }
 
 /** `['a member of oncall']`, or an empty list if no member is awaited. */
-export function awaitedMembersOf({ people }: Proposal): string[] {
-  const { teams = [], awaited_members: count = 0 } = people ?? {};
-  return count === 0 ? [] : [membersText(count, teams)];
-}
-
-/** The people whom an open vote awaits, or for whom an expired one has waited in vain. */
-export function awaitedPeopleOf({ people, status }: Proposal): readonly string[] {
-  if (people === null || status !== 'expired' || people.approve >= people.approvals)
-    return people?.awaited ?? [];
-  return people.names.filter((name) => !people.ballots.some(({ voter }) => voter === name));
+export function awaitedMembersOf(proposal: Proposal): string[] {
+  const { awaitedMembers: count } = missingPeopleOf(proposal);
+  return count === 0 ? [] : [membersText(count, proposal.people?.teams ?? [])];
 }
 
 const AWAITED_LISTED = 3;
@@ -36,7 +30,10 @@ const AWAITED_LISTED = 3;
 export function awaitedText(proposal: Proposal, viewer: string | null): string {
   const { panel, electorate, ballots, awaits_caller: awaitsCaller } = proposal;
   const voted = new Set(ballots.map(({ voter }) => voter));
-  const voters = [...awaitedPeopleOf(proposal), ...electorate.flatMap(({ id }) => (voted.has(id) ? [] : id))];
+  const voters = [
+    ...missingPeopleOf(proposal).awaited,
+    ...electorate.flatMap(({ id }) => (voted.has(id) ? [] : id)),
+  ];
   const seats = (panel?.seats ?? []).flatMap(({ seat, decision, error, has_agent: hasAgent }) => {
     if (decision !== null) return [];
     return hasAgent === false ? `${seat} (no agent)` : error === null ? seat : `${seat} (failing)`;

@@ -1,9 +1,11 @@
 /** The address `votes/task-ID`, which a workflow knows before it asks. It leads to the task's open vote as soon as there is one. */
 import { useEffect } from 'preact/hooks';
 import { SUBJECT_LENGTH } from '../../../domain/votes/vote-title.ts';
-import type { Page, Proposal } from '../../api/shapes.ts';
+import { isVoterOnly } from '../../api/request.ts';
+import type { Page, Proposal, Task } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { go, hrefOf } from '../../state/route.ts';
+import { taskHref } from '../tasks/task-link.ts';
 import { headingOfVote } from './subject.ts';
 import { outcomeText } from './vote-list.tsx';
 
@@ -32,11 +34,12 @@ export function TaskVote({ task }: { readonly task: string }) {
   return (
     <article class="region">
       <h1>
-        {open.problem ?? (all.length > 0 ? 'This task has several open votes' : 'This task has no open vote')}
+        {open.problem ??
+          (all.length > 0
+            ? 'This task has several open votes'
+            : `This task has no open vote${isVoterOnly.value ? ' for you' : ''}`)}
       </h1>
-      {open.data !== null && all.length === 0 && (
-        <p class="dim">When it opens one that you may see, this page shows it.</p>
-      )}
+      {open.data !== null && all.length === 0 && <Outlook id={task} />}
       {[...all, ...(decided.data?.items ?? [])].map((each) => (
         <p key={each.proposal_id}>
           <a class="accent" href={hrefOf({ view: 'votes', id: each.proposal_id })}>
@@ -46,5 +49,25 @@ export function TaskVote({ task }: { readonly task: string }) {
         </p>
       ))}
     </article>
+  );
+}
+
+/** Whether a vote is still to come. A voter may not read the task, and so cannot be told. */
+function Outlook({ id }: { readonly id: string }) {
+  const taskPath = isVoterOnly.value ? null : `tasks/${encodeURIComponent(id)}`;
+  const { data: task, problem } = useFetched<Task>(taskPath, { previews: true });
+  if (isVoterOnly.value)
+    return (
+      <p class="dim">It may have ended, or ask other people. If it asks you, this page shows the vote.</p>
+    );
+  if (task === null) return <p class="dim">{problem}</p>;
+  const hasEnded = task.ended_at !== null && task.successor === undefined;
+  return (
+    <p class="dim">
+      {hasEnded ? `It has ended as ${task.status}.` : 'If it opens one, this page shows it.'}{' '}
+      <a class="accent" href={taskHref(id)}>
+        View the task
+      </a>
+    </p>
   );
 }

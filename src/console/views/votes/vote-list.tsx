@@ -72,7 +72,7 @@ export function VoteList({ inbox: { page, showMore }, open, decided, shown, onOl
 }
 
 function Row({ proposal, isShown }: { readonly proposal: Proposal; readonly isShown: boolean }) {
-  const { proposal_id: id, status, decided_at: at } = proposal;
+  const { proposal_id: id, status } = proposal;
   const { glyph, tone } = markOf(status);
   const { title, subject } = headingOfVote(proposal);
   return (
@@ -89,7 +89,7 @@ function Row({ proposal, isShown }: { readonly proposal: Proposal; readonly isSh
             ? `expired: no ballot from ${awaitedText(proposal, null)}`
             : outcomeText(proposal)}
       </small>
-      <time>{at === null ? leftText(proposal) : clock(at, shownAt.value)}</time>
+      <time>{status === 'open' ? leftText(proposal) : openedText(proposal)}</time>
       {proposal.ballots.length + (proposal.people?.ballots.length ?? 0) > 0 && (
         <SmallTally proposal={proposal} />
       )}
@@ -111,6 +111,11 @@ export function markOf(status: Proposal['status']): { readonly glyph: Glyph; rea
 
 export function outcomeText({ status, choice }: Pick<Proposal, 'status' | 'choice'>): string {
   return choice === undefined ? status : `${status}: ${choice}`;
+}
+
+/** Decided votes are listed in the order in which they were opened, so a list shows that time. */
+export function openedText({ opened_at: at }: Proposal): string {
+  return `opened ${clock(at, shownAt.value)}`;
 }
 
 /** `56 min left`, or the deadline if the page is not live. */

@@ -8,6 +8,7 @@ import { shownAt, time } from '../../state/shown.ts';
 import { AttentionAbout } from '../overview/attention.tsx';
 import { forecastOf } from './ballot.ts';
 import { Origin, Subject } from './approval.tsx';
+import { AskAgain } from './ask-again.tsx';
 import { Ballots } from './ballots.tsx';
 import { markOf, outcomeText } from './vote-list.tsx';
 import { barsOf } from './shares.ts';
@@ -43,6 +44,9 @@ export function Vote(props: BallotProps) {
         )}
         {status === 'expired' && awaitedText(proposal, null) !== '' && (
           <p>It expired without a ballot from {awaitedText(proposal, null)}.</p>
+        )}
+        {status === 'expired' && proposal.task !== null && !isVoterOnly.value && (
+          <AskAgain vote={proposal.proposal_id} taskId={proposal.task} />
         )}
         {first !== undefined && (
           <p>

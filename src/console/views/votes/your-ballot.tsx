@@ -10,7 +10,14 @@ import { isOwnName, session, whyNoBallot } from '../../state/session.ts';
 import { hrefOf } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
 import { BallotDoubt, confirmBallot } from './approval.tsx';
-import { consequenceOf, loneRequestersOf, votersOf, type Decision, type Voter } from './ballot.ts';
+import {
+  consequenceOf,
+  loneRequestersOf,
+  uncountedApproversOf,
+  votersOf,
+  type Decision,
+  type Voter,
+} from './ballot.ts';
 import { headingOfVote } from './subject.ts';
 
 const labels: Readonly<Record<Decision, string>> = {
@@ -54,13 +61,17 @@ export function YourBallot({ proposal, isAnswered, next, onBallot }: BallotProps
     };
     act(() => confirmBallot(proposal.proposal_id, ballot, onCast));
   };
-  if (!isOpen && !isAnswered && next === undefined) return null;
+  if (!isOpen && !isAnswered && next === undefined && problem === null) return null;
   return (
     <section class="region yours">
       <header>
         <h2>Your ballot</h2>
         {isAnswered && voter === undefined ? (
-          <span role="status">has been counted</span>
+          <span role="status">
+            {uncountedApproversOf(proposal).some((name) => sent.includes(name))
+              ? 'does not count until somebody else approves'
+              : 'has been counted'}
+          </span>
         ) : isOpen ? (
           <As proposal={proposal} voters={voters} voter={voter} onChoose={choose} />
         ) : (

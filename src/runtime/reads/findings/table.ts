@@ -7,7 +7,7 @@
  */
 import { given } from '../../../domain/base/fields.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
-import { unmetRemedy, unmetText } from '../../../domain/health/unmet.ts';
+import { unmetFilter, unmetRemedy, unmetText } from '../../../domain/health/unmet.ts';
 import type { InTense } from '../../../lib/tense.ts';
 import { blockingCalls } from './blocking-calls.ts';
 import { divergedRuns, nearLimits, troubledSchedules } from './early-signs.ts';
@@ -183,6 +183,7 @@ export const findingTable = {
         subject: each.requirement.type,
         ...(each.requirement.agent !== undefined && { names: [each.requirement.agent] }),
         text: unmetText(each, verb),
+        filter: unmetFilter(each),
         ...given({ remedy: unmetRemedy(each, fleet) }),
       })),
     omitted: ({ unmetMore }) => unmetMore,

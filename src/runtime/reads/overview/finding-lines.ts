@@ -92,7 +92,7 @@ function leaderless({ state, status, standing, survey, verb }: Judged): Line[] {
           since: sinceOf(last, standing),
         })
       : line('bad', 'none', `no agent ${verb('is', 'was')} leading`);
-  const lines: Line[] = [{ ...why, view: 'elections', ...(leader && { id: leader.id, names: [leader.id] }) }];
+  const lines: Line[] = [{ ...why, view: 'elections', ...(leader && { names: [leader.id] }) }];
   if (running > 0) {
     const detail = `${counted(running, 'task')}; results ${verb('are', 'were')} held until a leader ${verb('is', 'was')} elected`;
     lines.push(line('plain', 'runs', `running tasks ${verb('continue', 'continued')}`, { detail }));
