@@ -20,6 +20,7 @@ const trip = defineWorkflow('trip').handle(async ({ payload: canUndo }, { step, 
   await step('hotel', () => log('booking'), { undo: canUndo ? () => undefined : refuse('desk closed') });
   await step('car', refuse('sold out'), { commits: true });
 });
+const doomed = defineWorkflow('doomed').handle(refuse('no'));
 const order = defineWorkflow('order').handle((_, { receive }) => receive('payment'));
 
 describe.skipIf(hasNoBrowser)('the console', () => {
@@ -27,7 +28,7 @@ describe.skipIf(hasNoBrowser)('the console', () => {
   let agent;
   let fleet;
   beforeAll(async () => {
-    const tasks = [account.handle(), lamp.handle(), trip, order];
+    const tasks = [account.handle(), lamp.handle(), trip, doomed, order];
     agent = await joinFleet(
       agentOptions({ servers: documentOf().servers, id: 'shop', electable: false, tasks }),
     );
@@ -167,5 +168,21 @@ describe.skipIf(hasNoBrowser)('the console', () => {
     await page.goto(new URL(`?at=${before.sequence}#/types/trip`, page.url()).href);
     await chart.getByText('Counted until').waitFor();
     await chart.getByText('0 failed').first().waitFor();
+  });
+
+  test('counts no later failure among the events before a past moment', async () => {
+    const fail = async () => (await fleet.submit({ type: 'doomed' })).outcome();
+    // Failures are counted by the minute, so a pair must not straddle two.
+    const lastLine = async () =>
+      (await call('history/events?kinds=task.failed&search=doomed')).items.at(-1).line;
+    await fail();
+    let between;
+    do {
+      await call('tasks', { task_type: 'echo' });
+      between = (await call('tasks?limit=1&consistent=true')).as_of.sequence;
+      await fail();
+    } while ((await lastLine()).folded === undefined);
+    const page = await open(`?at=${between}#/overview`);
+    await page.getByRole('complementary').getByRole('link', { name: 'doomed failed', exact: true }).waitFor();
   });
 });

@@ -1,4 +1,5 @@
 /** List filters: a search field, and chips with their match counts. Both are stored in the URL. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { go, hrefOf, route } from '../state/route.ts';
 import { Icon, type Glyph } from './icon.tsx';
@@ -45,6 +46,28 @@ export function Search({ placeholder, of = 'text', name = 'Find', glyph = 'find'
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
     </label>
+  );
+}
+
+/** A search field and further filters. On a phone, `isFolding` folds those that are not set. */
+export function FilterBar({
+  placeholder,
+  isFolding = true,
+  children,
+}: {
+  readonly placeholder: string;
+  readonly isFolding?: boolean;
+  readonly children: ComponentChildren;
+}) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div class={`filters ${isFolding ? 'folding' : ''} ${isOpen ? 'open' : ''}`} role="search">
+      <Search of="search" placeholder={placeholder} />
+      <button class="button unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        Filters
+      </button>
+      {children}
+    </div>
   );
 }
 

@@ -24,6 +24,12 @@ export const LineSchema = Closed({
   detail: Nullable(Type.String(), 'details, if any'),
   about: Nullable(SubjectSchema, 'references to what the line mentions'),
   outcome: Type.Optional(words(proposalOutcomes, 'only of a decided proposal')),
+  folded: Type.Optional(
+    Described('only of a line that counts the failures of a minute', {
+      last: Count('sequence of the entry with the latest of them'),
+      uncounted: Text('the text for a moment before that entry, without a count'),
+    }),
+  ),
 });
 export type LineView = Shown<typeof LineSchema>;
 

@@ -416,6 +416,9 @@ export const ProposalViewSchema = Closed({
     Closed({
       id: Text('a voter'),
       weight: Weight('weight of its vote'),
+      isKept: Type.Optional(
+        Flag('present if it had gone when the electorate was taken, and its place is kept'),
+      ),
       error: Type.Optional(VoterErrorSchema),
     }),
     described('eligible voters, fixed once taken; empty if only people or a panel decide'),

@@ -244,6 +244,15 @@ it("a person's approval ends a vote with a panel only if the seats have approved
   ).toEqual(['ends the vote: approved', 'vote stays open']);
 });
 
+it('a voter whose place is kept differs from one that has not answered', () => {
+  const electorate = [
+    { id: 'ada', weight: 1 },
+    { id: 'bob', weight: 1, is_kept: true },
+  ];
+  const notes = ballotRowsOf(voteOf('..', { electorate }), []).map(({ note }) => note);
+  expect(notes).toEqual(['no response yet', expect.stringContaining('has gone')]);
+});
+
 it('the time that is left always has its units', () => {
   const texts = [-1, 40_500, 3_401_000, 86_160_000].map((ms) => countdown(ms));
   expect(texts).toEqual(['0 s', '41 s', '56 min', '23 h 56 min']);

@@ -1,7 +1,7 @@
 /** The actors of one type, each with what it is doing. */
 import { useMemo } from 'preact/hooks';
 import type { Task } from '../../api/shapes.ts';
-import { Chips, Search } from '../../parts/filters.tsx';
+import { Chips, FilterBar } from '../../parts/filters.tsx';
 import { Icon } from '../../parts/icon.tsx';
 import { LongList, type Column } from '../../parts/long-list.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -50,7 +50,7 @@ export function ActorList({ type, types }: { readonly type: string; readonly typ
   const columns = useMemo(() => columnsWith(fieldColumns), [fieldColumns]);
   return (
     <>
-      <div class="filters" role="search">
+      <FilterBar placeholder="Name" isFolding={fields.length > 0}>
         <select
           class="button choice chosen"
           aria-label="Type"
@@ -63,11 +63,10 @@ export function ActorList({ type, types }: { readonly type: string; readonly typ
             </option>
           ))}
         </select>
-        <Search of="search" placeholder="Name" />
         <FieldFilters fields={fields} rows={actors.rows} />
         <Chips name="Status" field="status" choices={statuses} />
         {actors.total !== null && <p class="dim">{plural(actors.total, 'actor')}</p>}
-      </div>
+      </FilterBar>
       <PausesOfType type={type} />
       <UnindexedNote count={actors.unindexed} />
       {actors.rows.length === 0 ? (

@@ -35,14 +35,21 @@ export function Sheet({ children }: { readonly children: ComponentChildren }) {
   );
 }
 
-/** Derives news from the ledger summary, for the past and for a newly started server that has no news yet. */
+/** Derives news from the ledger summary, for the past and for a newly started server that has no news yet. It counts no later failure. */
 function momentsAsNews(until = Infinity): readonly Story[] {
   const moments = history.value?.moments ?? [];
   return moments
     .filter(({ sequence }) => sequence <= until)
     .slice(-NEWS_MAX)
     .reverse()
-    .map((line) => ({ ...line, steps: [] }));
+    .map((line) => {
+      const { text, folded } = line;
+      return {
+        ...line,
+        text: folded !== undefined && folded.last > until ? folded.uncounted : text,
+        steps: [],
+      };
+    });
 }
 
 /** Placeholder while the server has never answered. The notice above explains why. */

@@ -106,7 +106,10 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
         ? 120
         : !hasStates
           ? 144
-          : Math.min(hasVersions ? 200 : 280, Math.max(120, widthOfText(shape.longestState))),
+          : Math.min(
+              !hasSpace ? 168 : hasVersions ? 200 : 280,
+              Math.max(120, widthOfText(shape.longestState)),
+            ),
       cell: (task) => <StateOrStep task={task} />,
     },
     ...fields,
@@ -131,7 +134,7 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
     hasPriorities &&
       hasSpace && { head: 'Priority', width: 72, isNumber: true, cell: ({ priority }) => priority },
     { area: 'reason', head: 'Agent or reason', cell: (task) => <Reason task={task} /> },
-    (isWide || !hasStay) && {
+    (hasSpace || !hasStay) && {
       area: 'age',
       head: <SortHead name="Age" sort={undefined} />,
       width: 96,

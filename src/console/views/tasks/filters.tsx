@@ -12,7 +12,7 @@ import {
   TextFilter,
   TimeFilter,
 } from '../../parts/filter-fields.tsx';
-import { Chips, Search } from '../../parts/filters.tsx';
+import { Chips, FilterBar } from '../../parts/filters.tsx';
 import { useFetched } from '../../state/fetched.ts';
 import { at, go, hrefOf, route } from '../../state/route.ts';
 import { overview, time } from '../../state/shown.ts';
@@ -57,15 +57,9 @@ export function Filters({
   const handled = isArchive(filter)
     ? crew.flatMap(({ handles }) => handles).filter((type) => !/[*:]/.test(type))
     : [];
-  // On a phone, the filters that are not set are folded.
-  const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <div class={`filters folding ${isOpen ? 'open' : ''}`} role="search">
-        <Search of="search" placeholder="Name or text" />
-        <button class="button unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          Filters
-        </button>
+      <FilterBar placeholder="Name or text">
         <TimeFilter />
         <SelectFilter
           name="Type"
@@ -123,7 +117,7 @@ export function Filters({
             New task
           </a>
         )}
-      </div>
+      </FilterBar>
       <Chips name="Status" field="status" choices={chipsOf(filter, { byStatus, total, archivedRuns })} />
     </>
   );

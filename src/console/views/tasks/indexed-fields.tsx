@@ -1,6 +1,7 @@
 /** A type's indexed fields: as columns and filters of its lists, and on the page of a task. */
 import { useMemo } from 'preact/hooks';
 import type { StoredIndexValue } from '../../../domain/base/task-index.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { FlagFilter, TextFilter } from '../../parts/filter-fields.tsx';
 import { Icon } from '../../parts/icon.tsx';
@@ -26,20 +27,28 @@ function valueIn({ index = {} }: Task, field: string): StoredIndexValue | undefi
 }
 
 /** In pixels: of all the fields' columns together, and of one. */
-const COLUMNS_WIDTH = 600;
+const COLUMNS_WIDTH = 560;
 const COLUMN_WIDTH_MAX = 200;
 
-/** A column grows with its longest value, and never shrinks. */
+/** The widest columns give way first. */
+function fittedWidths(wanted: readonly number[]): number[] {
+  let max = COLUMN_WIDTH_MAX;
+  while (sumOf(wanted, (each) => Math.min(each, max)) > COLUMNS_WIDTH) max -= 1;
+  return wanted.map((each) => Math.min(each, max));
+}
+
+/** A column's width follows the longest value that the list has had. */
 export function useFieldColumns(fields: readonly string[], rows: readonly Task[]): readonly Column<Task>[] {
   const longest = useMemo(() => fields.map(({ length }) => length), [fields]);
   for (const [place, field] of fields.entries())
     for (const row of rows)
       longest[place] = Math.max(longest[place] ?? 0, String(valueIn(row, field) ?? '').length);
+  const widths = fittedWidths(longest.map(widthOfText));
   return useMemo(
     () =>
       fields.map((field, place) => ({
         head: <span title={field}>{field}</span>,
-        width: Math.min(widthOfText(longest[place] ?? 0), COLUMN_WIDTH_MAX, COLUMNS_WIDTH / fields.length),
+        width: widths[place] ?? 0,
         cell: (task: Task) => <Cell task={task} field={field} />,
       })),
     [fields, longest.join()],

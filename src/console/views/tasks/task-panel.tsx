@@ -342,7 +342,7 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       {!isStopping &&
         button('cancel', isActor(task) ? END_ACTOR : isHeld ? 'Cancel and clean up' : 'Cancel', cancel)}
       {(isStopping || ((isHeld || isInstance) && canChange('cancel', task.status))) && (
-        <ActButton why={whyNot.value} isBusy={isBusy} tone="danger" onPress={force}>
+        <ActButton why={whyNot.value} isBusy={isBusy} tone={isStopping ? 'danger' : ''} onPress={force}>
           Force cancel
         </ActButton>
       )}

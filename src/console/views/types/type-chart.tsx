@@ -108,7 +108,9 @@ function noteOf({ from, step_ms: stepMs, oldest, of_type: own }: Answer): string
   const begin = oldest !== null && oldest.sequence > 1 && oldest.at > from;
   return [
     ...own.deployments.slice(-DEPLOYMENTS_NAMED).map((each) => `${deploymentText(each)}.`),
-    ...(time.value === 'past' ? [`Counted until ${minute(from + own.failed.length * stepMs)}.`] : []),
+    ...(time.value === 'past'
+      ? [`Counted until ${clock(from + own.failed.length * stepMs, shownAt.value)}.`]
+      : []),
     ...(begin ? [`The history begins at ${clock(oldest.at, shownAt.value)}.`] : []),
   ].join(' ');
 }

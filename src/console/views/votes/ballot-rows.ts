@@ -67,8 +67,10 @@ export function ballotRowsOf(proposal: Proposal, members: Overview['members']): 
     ...ballots.map(rowOfBallot),
     ...electorate
       .filter(({ id }) => !voted.has(id))
-      .map(({ id, error }) =>
-        error === undefined ? awaited(id, noteOn(id, members)) : rowOfError(id, error),
+      .map(({ id, error, is_kept: isKept }) =>
+        error === undefined
+          ? awaited(id, isKept === true ? KEPT_NOTE : noteOn(id, members))
+          : rowOfError(id, error),
       ),
   ];
   const weighted = (row: BallotRow): BallotRow => ({ ...row, beside: count(weights.get(row.name) ?? 0) });
@@ -97,9 +99,11 @@ function rowOfError(name: string, error: NonNullable<Seat['error']>): BallotRow 
   return { state: 'error', name, note, at: error.at };
 }
 
+const KEPT_NOTE = 'has gone: a new voter fills its place, or that lapses within ten minutes';
+
 function noteOn(name: string, members: Overview['members']): string {
   const state = members.find(({ id }) => id === name)?.state;
-  if (state === 'dead' || state === 'left') return `${state}: awaited for at most 30 s`;
+  if (state === 'dead' || state === 'left') return `${state}: awaited for a limited time`;
   return state === 'suspect' ? 'suspect: no response yet' : 'no response yet';
 }
 

@@ -7,6 +7,7 @@ import { hrefOf } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { barsOf } from './shares.ts';
 import { markOf, openedText } from './vote-list.tsx';
+import { markOf as markOfTask } from '../tasks/standing.ts';
 import { titleOf } from '../tasks/task-link.ts';
 import { headingOfVote } from './subject.ts';
 import { SUBJECT_LENGTH } from '../../../domain/votes/vote-title.ts';
@@ -43,6 +44,7 @@ function Waiting({ id, isOpen }: { readonly id: string; readonly isOpen: boolean
   const { data: task } = useFetched<Task>(`tasks/${id}`);
   const { data: why } = useFetched<Explanation>(isOpen ? `tasks/${id}/explanation` : null);
   if (task === null) return null;
+  const { glyph, tone } = markOfTask(task, false);
   const able =
     why?.agents.filter(({ can_take: canTake }) => canTake).map(({ agent_id: agent }) => agent) ?? [];
   return (
@@ -52,7 +54,7 @@ function Waiting({ id, isOpen }: { readonly id: string; readonly isOpen: boolean
       </header>
       <ol class="list">
         <li>
-          <Icon of={isOpen ? 'ballot' : 'pending'} tone="accent" />
+          <Icon of={isOpen ? 'ballot' : glyph} tone={isOpen ? 'accent' : tone} />
           <p>
             <a href={hrefOf({ view: 'tasks', id })}>{titleOf(task)}</a>
             <small>
@@ -88,8 +90,8 @@ function Before({ proposal }: { readonly proposal: Proposal }) {
           {status}
           {most !== undefined && status !== 'withdrawn' && `: ${most.text}`}
         </small>
+        <small>{openedText(proposal)}</small>
       </p>
-      <time>{openedText(proposal)}</time>
     </li>
   );
 }

@@ -71,7 +71,7 @@ export class Moments {
         index,
         count: 1,
       });
-      if (isFailure(event)) this.#addFailure(event, entry.at, names, describe);
+      if (isFailure(event)) this.#addFailure(event, state, names, describe);
       else this.#keep(describe(), this.#isTimed(event) ? 'timed' : '');
     });
     for (const bulk of bulkLines(entry, state)) if (bulk.line.kind === 'task.retried') this.#keep(bulk);
@@ -101,15 +101,15 @@ export class Moments {
     }
   }
 
-  #addFailure(event: FailureEvent, at: number, names: Names, describe: () => Moment): void {
+  #addFailure(event: FailureEvent, { at, sequence }: FleetState, names: Names, describe: () => Moment): void {
     if (event.type === 'task.attemptFailed' && event.isDeferred === true) return;
     const minute = Math.floor(at / FOLD_MS);
     if (minute !== this.#folds.minute) this.#folds = { minute, rows: new Map() };
     const type = names.task(event.id)?.spec.type ?? 'dropped';
     const key = `${event.type} ${type}`;
     const row = this.#folds.rows.get(key);
+    const bareText = `${type} ${bareTexts[event.type]}`;
     if (row === undefined) {
-      const bareText = `${type} ${bareTexts[event.type]}`;
       this.#keep(this.#folds.rows.getOrInsertComputed(key, () => ({ ...describe(), bareText })));
       return;
     }
@@ -119,6 +119,7 @@ export class Moments {
       ...row.line,
       text: `${row.count} ${type} ${foldedTexts[event.type]} within a minute`,
       detail: row.count === 2 && detail !== null ? `for example ${detail}` : detail,
+      folded: { last: sequence, uncounted: bareText },
     };
   }
 

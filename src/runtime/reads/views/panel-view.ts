@@ -15,10 +15,10 @@ export function electorateFields(proposal: Proposal): Pick<ProposalView, 'electo
   const { electorate, awaitsElectorate } = proposal.spec;
   const errors = errorsOf(proposal);
   return {
-    electorate: electorate.map(({ id, weight }) => ({
+    electorate: electorate.map(({ id, weight, isKept }) => ({
       id,
       weight: votesOf(weight),
-      ...given({ error: errors.get(id) }),
+      ...given({ isKept, error: errors.get(id) }),
     })),
     ...given({ awaitsElectorate }),
   };
