@@ -44,6 +44,8 @@ test.each([
   const task = await site.fleet.submit(isolate);
   expect(await site.voteAfter(2 * MINUTE)).toBe('open dns edr intel');
   expect(JSON.stringify(await site.fleet.explain(task.id))).toContain('keeps its place');
+  const [{ electorate }] = (await site.fleet.proposals({ order: 'newest' })).proposals;
+  expect(electorate.flatMap(({ id, isKept }) => (isKept ? id : [])).sort()).toEqual(['edr', 'intel']);
   for (const id of ['edr', 'intel']) await comeBack(site, id);
   expect(await site.voteAfter(5_000)).toBe('rejected dns edr intel');
 });

@@ -4,7 +4,7 @@ import { shellQuoted } from '../../../lib/suggestions.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { capitalised, count, duration, plural } from '../../parts/wording.ts';
-import type { Change, Chosen } from './filter.ts';
+import type { Change, FilterValue } from './filter.ts';
 import { countsByType } from '../../../lib/name-list.ts';
 
 /** The `Question` of `parts/question.tsx`, without its action. */
@@ -27,7 +27,7 @@ interface Point {
 }
 
 /** Either task ids or a filter. */
-export type Selection = Readonly<Record<string, Chosen | readonly string[]>>;
+export type Selection = Readonly<Record<string, FilterValue | readonly string[]>>;
 
 /** The answer to a dry run. */
 export interface Found {

@@ -55,10 +55,10 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
   };
 }
 
-export type Chosen = string | number | true | Conditions;
+export type FilterValue = string | number | true | Conditions;
 
 /** The filter for a bulk request, in place of ids. */
-export function selectionOf(filter: Filter): Readonly<Record<string, Chosen>> {
+export function selectionOf(filter: Filter): Readonly<Record<string, FilterValue>> {
   const { type, ...others } = mapTaskFilters(({ value }, name) => typed(value, filter[name]));
   const status = statusOf(filter);
   const all = {
@@ -68,8 +68,8 @@ export function selectionOf(filter: Filter): Readonly<Record<string, Chosen>> {
     ...renameKeys(others, snakeCase),
     where: whereOf(filter),
   };
-  const chosen = Object.entries<Chosen | undefined>(all).filter(
-    (each): each is [string, Chosen] => (each[1] ?? '') !== '',
+  const chosen = Object.entries<FilterValue | undefined>(all).filter(
+    (each): each is [string, FilterValue] => (each[1] ?? '') !== '',
   );
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
 }
