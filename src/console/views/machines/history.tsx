@@ -97,7 +97,9 @@ export function MissingEvent({
 }: Pick<Props, 'history' | 'events'> & { readonly onLoad: (length: number) => void }) {
   const { event = '' } = route.value.filter;
   const latest = events[0]?.number ?? 0;
-  const why = whyNoEvent(Number(event), { first: history.first, latest });
+  const why = showsOnlyTransitions()
+    ? 'is not among the loaded transitions'
+    : whyNoEvent(Number(event), { first: history.first, latest });
   return (
     <p role="status">
       <Icon of="attention" tone="warn" /> Event {event} {why ?? 'is not loaded'}, so this is the latest state.{' '}
