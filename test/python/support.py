@@ -35,6 +35,12 @@ async def eventually(condition):
             await asyncio.sleep(0.02)
 
 
+async def subscribed(client):
+    """Returns when the server has the client's subscriptions. The first ping of nats-py can overtake them."""
+    await client.flush(PATIENCE)
+    await client.flush(PATIENCE)
+
+
 def until_status(run, status):
     info = until(lambda: (info := run.info())["status"] in (status, "completed", "failed", "cancelled") and info)
     assert info["status"] == status, json.dumps(info)
@@ -103,8 +109,9 @@ class Cluster(contextlib.ExitStack):
         self.callback(process.kill)
         return process
 
-    def agent(self, id, *mode, program="agent.mjs"):
-        process = self.start(["node", HERE / program, self.url, id, *mode], stdout=subprocess.PIPE)
+    def agent(self, id, *mode, program="agent.mjs", **variables):
+        command = ["node", HERE / program, self.url, id, *mode]
+        process = self.start(command, stdout=subprocess.PIPE, env=os.environ | variables)
         assert process.stdout.readline() == "joined\n"
         return process
 

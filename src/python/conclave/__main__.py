@@ -20,7 +20,8 @@ def _parser() -> argparse.ArgumentParser:
         prog="python -m conclave",
         description="Runs the tasks and workflows of a conclave.App, until SIGTERM or Ctrl-C. "
         "To try changed code on the open tasks first, see python -m conclave check --help.",
-        epilog="Credentials and TLS come from the variables that the conclave command reads, such as NATS_CREDS.",
+        epilog="Credentials, TLS and encryption keys come from the variables that the conclave command reads, such as "
+        "NATS_CREDS and CONCLAVE_ENCRYPTION_KEYS.",
     )
     add = parser.add_argument
     add("app", metavar="MODULE:NAME", help="the app, such as orders:app")

@@ -15,7 +15,6 @@ from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from typing import Any, cast
 
-from nats.aio.msg import Msg
 from nats.aio.subscription import Subscription
 
 from ._agent_messages import (
@@ -34,7 +33,7 @@ from ._agent_messages import (
 from ._announcement import Announcement
 from ._attempt import Attempt, Stale
 from ._ballots import Ballots
-from ._connection import Connection, log, random_id, retried
+from ._connection import Connection, Incoming, log, random_id, retried
 from ._held import Held
 from ._output import Output
 from ._reports import Reports
@@ -266,12 +265,12 @@ class Agent:
         await asyncio.wait([*works, self._refused], timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
 
     async def _connect(self) -> None:
-        nats, fleet = self._connection.nats, self._connection.fleet
+        fleet = self._connection.fleet
         await self._connection.open(None)
         await self._open_inbox()
-        await nats.subscribe(f"{self._prefix}.agent.orders.*", cb=self._on_orders)
+        await self._connection.subscribe(f"{self._prefix}.agent.orders.*", self._on_orders)
         self._expect_directives(1000)
-        await nats.subscribe(f"{self._prefix}.backlog.{self._id}", cb=self._on_backlog)
+        await self._connection.subscribe(f"{self._prefix}.backlog.{self._id}", self._on_backlog, is_receiver=True)
         # The leader assigns tasks as soon as the agent has joined, and must know its versions and features by then.
         await self._beat()
         patience = self._network.call_later(3, log.warning, "waits for a leader of the fleet %s to let it join", fleet)
@@ -284,7 +283,7 @@ class Agent:
     async def _open_inbox(self) -> None:
         if self._inbox is None:
             subject = f"_conclave.{self._connection.fleet}.inbox.{self._id}"
-            self._inbox = await self._connection.nats.subscribe(subject, cb=self._on_inbox)
+            self._inbox = await self._connection.subscribe(subject, self._on_inbox, is_receiver=True)
 
     def _rejoin(self) -> asyncio.Future[None]:
         if self._joining is None or self._joining.done():
@@ -430,6 +429,8 @@ class Agent:
             maxPayload=self._connection.nats.max_payload,
             versions=[],
         )
+        if self._connection.key_ids is not None:
+            beat["keyIds"] = self._connection.key_ids
         if panels := self._ballots.panels:
             beat["voting"] = panels
         for name, versions in self._app.handlers.items():
@@ -448,7 +449,7 @@ class Agent:
                 steps = RunningSteps(id=id, attempt=number, names=names, since=since, total=len(tries))
                 beat.setdefault("steps", []).append(steps)
         data = encode(beat)
-        if len(data) > self._connection.nats.max_payload:
+        if len(data) > self._connection.bytes_max:
             beat.pop("steps", None)
             for each, (_, attempt) in zip(beat["running"], running, strict=True):
                 if attempt.assignment.get("needsProgress"):
@@ -461,7 +462,7 @@ class Agent:
     def _expect_directives(self, repeat_ms: float) -> None:
         self._connection.search.expect_directives(f"{self._prefix}.agent.join.{self._id}", repeat_ms / 1000)
 
-    async def _on_orders(self, message: Msg) -> None:
+    async def _on_orders(self, message: Incoming) -> None:
         if not self._connection.seen.guard.admit(message.headers, are_directives=True):
             return
         directives: Directives = json.loads(message.data)
@@ -475,7 +476,7 @@ class Agent:
             if f"{latest['term']}@{latest['startedAt']}" != self._connection.seen.named:
                 self._rejoin()
 
-    async def _on_inbox(self, message: Msg) -> None:
+    async def _on_inbox(self, message: Incoming) -> None:
         if not self._connection.seen.guard.admit(message.headers, are_directives=False):
             return
         work: WorkMessage | Probe = json.loads(message.data)
@@ -483,9 +484,9 @@ class Agent:
         if not (work["to"] == self._incarnation if work["kind"] == "work" else self._is_member):
             return
         self._learn_term(work["term"])
-        if message.reply:
+        if message.reply_to:
             answer = {"incarnation": self._incarnation, "isLeading": False, "term": self._term, "sequence": 0}
-            await self._connection.publish(message.reply, encode(answer))
+            await self._connection.respond(message, encode(answer))
         if work["kind"] == "work" and work["term"] == self._term and not self._refused.done():
             self._take(work)
 
@@ -582,12 +583,12 @@ class Agent:
             self._ended_bytes -= output.size
             del self._ended_outputs[key]
 
-    async def _on_backlog(self, message: Msg) -> None:
-        if not message.reply.startswith("_INBOX"):
+    async def _on_backlog(self, message: Incoming) -> None:
+        if not message.reply_to.startswith("_INBOX"):
             return
         asked: BacklogRequest = json.loads(message.data)
         key = (asked["id"], asked["attempt"])
         attempt = self._running.get(key)
         output = attempt.output if attempt else self._ended_outputs.get(key, (None,))[0]
         count, pieces = (output.count, output.page(asked["after"])[0]) if output else (0, b"[]")
-        await self._connection.publish(message.reply, b'{"count":%d,"pieces":%s}' % (count, pieces))
+        await self._connection.respond(message, b'{"count":%d,"pieces":%s}' % (count, pieces))

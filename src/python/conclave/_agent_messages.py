@@ -69,6 +69,7 @@ class Heartbeat(TypedDict):
     reportsPending: int
     features: list[str]
     maxPayload: int
+    keyIds: NotRequired[list[str]]
     versions: list[TypeVersions]
     voting: NotRequired[list[str]]
 

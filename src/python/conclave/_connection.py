@@ -11,16 +11,20 @@ import re
 import secrets
 import ssl
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 import nats.errors
+from nats.aio.msg import Msg
+from nats.aio.subscription import Subscription
 
 from ._addresses import addresses_in
 from ._certificates import CertificateFiles
 from ._credentials import CredentialsFile, seed_in
 from ._forks import renew_after_fork
+from ._keyring import KEY_VARIABLES, keyring_of
 from ._marked import FIELD, Marked, from_text, json_of
 from ._nats_client import NatsClient
+from ._sealing import SEALING_BYTES, Content, Exchange, Sealing
 from ._search import ServerSearch
 from ._seen import SeenLedger
 from ._values import Json, text_of
@@ -30,9 +34,10 @@ log = logging.getLogger("conclave")
 
 #: The default of the fleet's `payloadBytesMax`. A larger value is uploaded.
 INLINE_BYTES_MAX = 262_144
-RETRYABLE = frozenset({"HOLDER_SILENT", "LIMIT_REACHED", "NO_LEADER", "NO_NATS", "TIMEOUT"})
+RETRYABLE = frozenset({"HOLDER_SILENT", "LIMIT_REACHED", "NO_KEY", "NO_LEADER", "NO_NATS", "TIMEOUT"})
 RETRY_PAUSE = 0.25
 _REPLY_TIMEOUT = 2.0
+_HEADERS_BYTES = 256
 
 #: Sends a request with the header `Conclave-Value`, until it is answered.
 Transfer = Callable[[Json], Awaitable[Json]]
@@ -53,6 +58,8 @@ class ConnectOptions(TypedDict, total=False):
     tls_key: str
     tls_first: bool
     inbox_prefix: str
+    encryption_keys: str | Sequence[str]
+    encryption_keys_file: str | os.PathLike[str]
 
 
 VARIABLES = {
@@ -85,13 +92,15 @@ def random_id() -> str:
 
 def settings_of(servers: str | Sequence[str] | None, options: Mapping[str, object]) -> Json:
     """Merges the options over the environment and the defaults. Raises `INVALID`."""
-    for key in options.keys() - VARIABLES.keys():
-        raise invalid(key, f"is not an option; the options are {', '.join(VARIABLES)}")
-    settings: Json = {"servers": "nats://127.0.0.1:4222", "fleet": "default"}
+    for key in options.keys() - VARIABLES.keys() - KEY_VARIABLES.keys():
+        raise invalid(key, f"is not an option; the options are {', '.join([*VARIABLES, *KEY_VARIABLES])}")
+    settings: Json = {"servers": "nats://127.0.0.1:4222", "fleet": "default", "keys": keyring_of(options)}
     for key, names in VARIABLES.items():
         if value := next(filter(None, map(variable, names)), None):
             settings[key] = value
-    settings |= {key: value for key, value in {**options, "servers": servers}.items() if value is not None}
+    settings |= {
+        key: value for key, value in {**options, "servers": servers}.items() if value is not None and key in VARIABLES
+    }
     settings["servers"] = addresses_in(settings["servers"])
     settings |= {key: checked_switch(settings.get(key, False), key) for key in ("only_given_servers", "tls_first")}
     checked_id(settings["fleet"], "fleet")
@@ -134,13 +143,30 @@ def _nats_options(settings: Json) -> Json:
     return options
 
 
+class Incoming(NamedTuple):
+    """An accepted message, with its plain body and headers."""
+
+    data: bytes
+    headers: Mapping[str, str]
+    #: Empty unless it is a request.
+    reply_to: str
+    exchange: Exchange | None
+
+
 class Connection:
-    """Reconnects for as long as it is open. Use it only on the event loop that has opened it."""
+    """
+    Reconnects for as long as it is open. Use it only on the event loop that has opened it. Its methods seal and open
+    all messages, so never send or subscribe through `nats` itself.
+    """
 
     def __init__(self, settings: Json) -> None:
         self.fleet: str = settings["fleet"]
         self.nats = _client_for(settings)
         self._settings = settings
+        #: None unless the process has a list of keys.
+        self.key_ids: list[str] | None = settings["keys"] and settings["keys"].ids
+        self._sealing = Sealing(self.fleet, settings["keys"])
+        self._has_warned_of_keys = self._has_dropped = False
         self._trouble: Exception | None = None
         self._first_trouble: asyncio.Future[None] | None = None
         self.seen = SeenLedger()
@@ -223,11 +249,42 @@ class Connection:
         await self.search.close()
         await self.nats.close()
 
+    @property
+    def bytes_max(self) -> int:
+        """The longest body of a message."""
+        return self.nats.max_payload - (0 if self.key_ids is None else SEALING_BYTES)
+
+    async def subscribe(
+        self, subject: str, handle: Callable[[Incoming], Awaitable[None]], *, is_receiver: bool = False
+    ) -> Subscription:
+        """The receiver of a request that cannot be accepted refuses it. Any other such message is dropped."""
+
+        async def receive(message: Msg) -> None:
+            if opened := self._sealing.open(message.subject, Content(message.data, message.headers or {})):
+                return await handle(Incoming(*opened[0], message.reply, opened[1]))
+            if not self._has_dropped:
+                self._has_dropped = True
+                advice = "compare its encryption keys with those of the fleet; this is logged once"
+                log.warning("this process cannot accept a message on %s; %s", message.subject, advice)
+            if is_receiver and message.reply.startswith("_INBOX"):
+                await self._send(message.reply, self._sealing.refusal)
+
+        return await self.nats.subscribe(subject, cb=receive)
+
     async def publish(self, subject: str, data: bytes) -> None:
+        await self._send(subject, self._sealed(subject, Content(data))[0])
+
+    async def respond(self, request: Incoming, data: bytes) -> None:
+        await self._send(request.reply_to, self._sealing.seal_reply(request.exchange, Content(data)))
+
+    def _sealed(self, subject: str, content: Content) -> tuple[Content, Exchange | None]:
+        return self._sealing.seal(subject, content, self.bytes_max - _HEADERS_BYTES)
+
+    async def _send(self, subject: str, content: Content) -> None:
         """At most once. What is published during an outage would only arrive too late, so it is dropped."""
-        if self.nats.is_connected and len(data) <= self.nats.max_payload:
+        if self.nats.is_connected and len(content.data) <= self.nats.max_payload:
             with contextlib.suppress(nats.errors.Error, OSError):
-                await self.nats.publish(subject, data)
+                await self.nats.publish(subject, content.data, headers=dict(content.headers) or None)
 
     async def request(
         self, subject: str, data: bytes, headers: dict[str, str] | None = None, timeout: float = _REPLY_TIMEOUT
@@ -238,12 +295,14 @@ class Connection:
             raise ConclaveError("CLOSED", "the connection to the fleet is closed")
         if not self.nats.is_connected:
             raise ConclaveError("NO_NATS", "the connection to NATS is down")
-        if len(data) + 256 > self.nats.max_payload:
+        if len(data) + _HEADERS_BYTES > self.bytes_max:
             raise ConclaveError("TOO_LARGE", f"a message of {len(data)} bytes exceeds the max_payload of NATS")
         headers = (headers or {}) | self.seen.guard.headers | {"Conclave-Seen-Term": self.seen.named}
+        sent, exchange = self._sealed(subject, Content(data, headers))
+        # A slow link gets a second more for each 100 kB.
+        timeout += len(data) / 100_000
         try:
-            # A slow link gets a second more for each 100 kB.
-            message = await self.nats.request(subject, data, timeout + len(data) / 100_000, headers=headers)
+            received = await self.nats.request(subject, sent.data, timeout, headers=dict(sent.headers) or None)
         except nats.errors.NoRespondersError:
             self.search.observe(subject, None)
             raise ConclaveError("NO_LEADER", f"the fleet {self.fleet} has no leader") from None
@@ -252,12 +311,26 @@ class Connection:
                 raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
             self.search.observe(subject, None)
             raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
-        self.search.observe(subject, message)
-        if not self.seen.admit(message.headers or {}):
+        message = self._opened(subject, exchange, Content(received.data, received.headers or {}))
+        if not self.seen.admit(message.headers):
             raise ConclaveError("TIMEOUT", f"only a deposed leader has answered on {subject}")
         reply: Json = json.loads(message.data)
         if isinstance(reply.get("code"), str) and "message" in reply:
             raise _Lasting(reply["code"], reply["message"]) if reply.get("isLasting") else refusal_in(reply, self.fleet)
+        return reply
+
+    def _opened(self, subject: str, exchange: Exchange | None, received: Content) -> Content:
+        try:
+            reply = self._sealing.open_reply(exchange, received)
+        except ConclaveError as error:
+            self.search.observe(subject, received.headers if error.code == "NO_KEY" else None)
+            # A worker, and a wait for a result, retry without an end.
+            if error.code == "NO_KEY" and not self._has_warned_of_keys:
+                self._has_warned_of_keys = True
+                log.warning("%s", error)
+            raise
+        self._has_warned_of_keys = False
+        self.search.observe(subject, reply.headers)
         return reply
 
 

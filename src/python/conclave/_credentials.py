@@ -11,12 +11,12 @@ from .errors import ConclaveError, invalid
 
 def seed_in(path: str) -> str:
     """Raises `INVALID`."""
-    if found := re.search(r"^\s*(SU[A-Z2-7]{56})\s*$", _text_in("nkey", path), re.M):
+    if found := re.search(r"^\s*(SU[A-Z2-7]{56})\s*$", text_in("nkey", path), re.M):
         return found[1]
     raise invalid("nkey", f"names the file {path}, which does not hold a user's seed (SU…)")
 
 
-def _text_in(field: str, path: str) -> str:
+def text_in(field: str, path: str) -> str:
     """UTF-8, with or without a byte order mark. Every line end becomes a line feed. Raises `INVALID`."""
     try:
         # A `UnicodeError` holds the secret, so it must not become the context of our error.
@@ -44,7 +44,7 @@ class CredentialsFile(RawCredentials):
         return self._text
 
     def _read(self) -> str:
-        text = _text_in("creds", self._path)
+        text = text_in("creds", self._path)
         if "BEGIN NATS USER JWT" not in text or "END USER NKEY SEED" not in text:
             raise invalid("creds", f"names the file {self._path}, which does not hold a user JWT and its seed")
         # nats-py takes the whole line after each marker.

@@ -11,9 +11,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from nats.aio.msg import Msg
-
-from ._connection import RETRYABLE, Connection
+from ._connection import RETRYABLE, Connection, Incoming
 from ._values import Json, encode
 from .errors import ConclaveError
 
@@ -76,7 +74,7 @@ class OutputReader:
     async def pieces(self) -> AsyncGenerator[Piece]:
         subject = f"conclave.{self._connection.fleet}.output.{self._id}.*"
         await self._connection.reopen_if_inherited()
-        subscription = await self._connection.nats.subscribe(subject, cb=self._on_published)
+        subscription = await self._connection.subscribe(subject, self._on_published)
         try:
             await self._look()
             while True:
@@ -110,7 +108,7 @@ class OutputReader:
                 yield piece
             self._enter(self._attempt + 1)
 
-    async def _on_published(self, message: Msg) -> None:
+    async def _on_published(self, message: Incoming) -> None:
         output = json.loads(message.data)
         if len(self._held) < _HELD_MAX:
             self._hold(output["attempt"], output["pieces"])

@@ -9,11 +9,12 @@ import logging
 import math
 import random
 import time
+from collections.abc import Mapping
 
 import nats.errors
-from nats.aio.msg import Msg
 
 from ._nats_client import NatsClient
+from ._sealing import is_key_refusal
 from ._values import Json
 
 log = logging.getLogger("conclave")
@@ -28,9 +29,9 @@ _PROBE_TIMEOUT = 2
 _UNANSWERED = 30
 
 
-def _is_served(reply: Msg | None) -> bool:
-    """A refusal counts too, unless it says that the fleet is unavailable."""
-    return reply is not None and (reply.headers or {}).get("Nats-Service-Error-Code") != "503"
+def _is_served(headers: Mapping[str, str] | None) -> bool:
+    """Takes those of a reply, if there is one. A refusal counts too, unless it says that the fleet is unavailable."""
+    return headers is not None and (headers.get("Nats-Service-Error-Code") != "503" or is_key_refusal(headers))
 
 
 async def _reaches_leader(client: NatsClient, subject: str) -> bool:
@@ -39,7 +40,7 @@ async def _reaches_leader(client: NatsClient, subject: str) -> bool:
     try:
         reply = await client.request(subject, b"probe", _PROBE_TIMEOUT, headers=headers)
         # Standbys answer `status` while there is no leader.
-        return _is_served(reply) and json.loads(reply.data).get("hasLeader") is not False
+        return _is_served(reply.headers or {}) and json.loads(reply.data).get("hasLeader") is not False
     except nats.errors.Error, OSError, ValueError:
         return False
 
@@ -66,11 +67,11 @@ class ServerSearch:
         if self._second is not None:
             self._second.disown()
 
-    def observe(self, subject: str, reply: Msg | None) -> None:
+    def observe(self, subject: str, headers: Mapping[str, str] | None) -> None:
         # Agents answer the requests for a backlog.
         if subject.split(".")[2:3] == ["backlog"]:
             return
-        self._unanswered = None if _is_served(reply) else (subject, time.monotonic() + _UNANSWERED)
+        self._unanswered = None if _is_served(headers) else (subject, time.monotonic() + _UNANSWERED)
         if self._unanswered is None:
             self.heard_leader()
 

@@ -17,6 +17,7 @@ import pytest
 
 from . import blocking
 from ._connection import VARIABLES
+from ._keyring import KEY_VARIABLES
 from .app import App
 from .worker import Worker
 
@@ -62,7 +63,11 @@ def conclave_fleet(
     """An empty fleet of this test's own. `NATS_URL` names it, so the code under test cannot reach another."""
     with contextlib.ExitStack() as cleanups:
         url = cleanups.enter_context(_running(_command(pytestconfig), tmp_path_factory.mktemp("conclave")))
-        for name in ("CONCLAVE_AGENT_ID", *(name for names in VARIABLES.values() for name in names)):
+        for name in (
+            "CONCLAVE_AGENT_ID",
+            *KEY_VARIABLES.values(),
+            *(name for names in VARIABLES.values() for name in names),
+        ):
             monkeypatch.delenv(name, raising=False)
         monkeypatch.setenv("NATS_URL", url)
         yield LocalFleet(url, cleanups)
