@@ -28,14 +28,18 @@ def _parser() -> argparse.ArgumentParser:
     add("--servers", metavar="URLS", help="NATS servers, comma-separated (default: NATS_URL, or this machine)")
     add("--only-given-servers", action="store_true", default=None, help="ignore the servers that NATS advertises")
     add("--fleet", metavar="NAME", help="fleet name (default: CONCLAVE_FLEET, or default)")
-    add("--id", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
-    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS") or None, help="handlers at once (default: 10)")
-    add("--capability", action="append", default=[], help="a capability that tasks can require; may be repeated")
+    add("--id", metavar="ID", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
+    slots = variable("CONCLAVE_AGENT_SLOTS")
+    add("--slots", type=int, default=slots, metavar="N", help="how many handlers run at once (default: 10)")
+    add("--capability", action="append", default=[], metavar="NAME", help="one that tasks can require; may be repeated")
     add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks at the end (default: 30)")
-    add("--threads", type=int, help="threads that all plain functions share (default: up to 32 for each attempt)")
+    add(
+        "--threads", type=int, metavar="N", help="threads that all plain functions share (default: 32 for each attempt)"
+    )
     add("--max-silence", type=float, default=60, metavar="SECONDS", help="time until it counts as dead (default: 60)")
     add("--retired", action="store_true", help="take only the tasks that need this build")
-    add("--log-level", choices=["debug", "info", "warning", "error"], default="info", help="default: info")
+    levels = ["debug", "info", "warning", "error"]
+    add("--log-level", choices=levels, default="info", metavar="LEVEL", help="debug, info (default), warning or error")
     return parser
 
 

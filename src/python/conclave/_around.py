@@ -24,31 +24,41 @@ Status = Literal["completed", "failed", "suspended", "stopped"]
 
 @dataclass(frozen=True)
 class TaskInfo:
+    """The task to which a `Work` belongs."""
+
+    #: The task's id.
     id: str
+    #: The name of its type.
     type: str
+    #: Its name, if it has one.
     name: str | None
+    #: The number of the attempt, from 1.
     attempt: int
 
 
 @dataclass
 class Work:
-    """What a hook surrounds."""
+    """The attempt or the try that an `around` hook surrounds."""
 
+    #: Whether it is an attempt of a task, or a try of a step.
     kind: Literal["attempt", "step"]
     #: The task's type, or the step's name.
     name: str
     #: Counts the attempts of the task, or the tries of the step, from 1.
     number: int
+    #: The task to which it belongs.
     task: TaskInfo
+    #: The strings that the task carries.
     carried: Mapping[str, str]
     #: The work is a plain `def`, and the hook runs in its thread.
     is_in_thread: bool = False
-    #: These are set when the work has ended. Only failed work has an error.
+    #: None until the work has ended. Then `completed`, `failed`, `suspended` or `stopped`.
     status: Status | None = None
+    #: What the work has raised, if it has failed.
     error: BaseException | None = None
 
 
-#: Returns a context manager, or is a generator function with one `yield`.
+#: A hook. It returns a context manager, or is a generator function with one `yield`.
 Around = Callable[[Work], AbstractContextManager[object] | Iterator[object]]
 #: Gives the status and the error of work that has raised this, or has returned.
 _Judge = Callable[[BaseException | None], tuple[Status, BaseException | None]]

@@ -44,21 +44,39 @@ Transfer = Callable[[Json], Awaitable[Json]]
 
 
 class ConnectOptions(TypedDict, total=False):
-    """Each defaults to the environment variable that the `conclave` command reads for it."""
+    """
+    How to reach the fleet. Each option defaults to the environment variable that the `conclave` command reads for it.
+    """
 
+    #: Ignores the addresses that a NATS cluster advertises.
     only_given_servers: bool
+    #: The name of the fleet. Default: `"default"`.
     fleet: str
+    #: The name of the NATS user.
     user: str
+    #: The password of `user`.
     password: str
+    #: An authentication token.
     token: str
+    #: The path of a credentials file. It needs the extra `nkeys`.
     creds: str
+    #: The path of a file with a user's nkey seed. It needs the extra `nkeys`.
     nkey: str
+    #: The path of a file with the certificate authorities to trust.
     tls_ca: str
+    #: The path of the client's certificate.
     tls_cert: str
+    #: The path of that certificate's private key.
     tls_key: str
+    #: Begins the TLS handshake before the server's greeting, for a server with `handshake_first`.
     tls_first: bool
+    #: The prefix of a client's reply subjects, if your permissions require one.
     inbox_prefix: str
+    #: Keys from `conclave encryption key`, as a list or separated by commas. The first seals all that this process
+    #: sends to NATS, and all of them open. The entry `unsealed` stands for no encryption. A key needs the extra
+    #: `encryption`.
     encryption_keys: str | Sequence[str]
+    #: The path of a file with that list. It is read once.
     encryption_keys_file: str | os.PathLike[str]
 
 

@@ -18,19 +18,19 @@ _NAMES_LISTED = 5
 
 @dataclass(frozen=True)
 class Undo[T]:
-    """The argument of an `undo`."""
+    """The argument of an `undo` function."""
 
     #: The key of the undo itself, which is the same in every try.
     key: str
-    #: The key that the step had.
+    #: The key that the original step had.
     step_key: str
-    #: What the work has returned, or None if its outcome is unknown.
+    #: What the original work has returned, or None if its outcome is unknown.
     result: T | None = None
     #: For a `call`, the id of the child.
     id: str | None = None
 
 
-#: False says that the work needs no undo.
+#: The compensation of a side effect, or False if it needs none.
 type UndoOption[T] = Callable[[Undo[T]], object] | Literal[False] | None
 #: `undoes`: it is an undo, or a part of one. `settles`: it records that `undo_all` has run the undos.
 type Role = Literal["undo", "none", "commits", "undoes", "settles"]

@@ -17,20 +17,27 @@ _SUFFIX = ":failed"
 
 @dataclass(frozen=True)
 class FailedTask:
+    """The task that an `on_failure` hook is told of."""
+
+    #: The task's id.
     id: str
+    #: The name of its type.
     type: str
+    #: Its name, if it has one.
     name: str | None
-    #: Plain JSON, as it was submitted. The task may have failed because its handler refused this.
+    #: Its payload as plain JSON. The task may have failed because its handler refused this.
     payload: Any
-    #: Like the `__cause__` of a client's `TaskFailed`.
+    #: Its error, with the original's text and causes.
     error: Exception
-    #: The id of its parent.
+    #: The id of its parent, if it has one.
     parent: str | None
+    #: The strings that it carried.
     carried: Mapping[str, str]
     #: The version of the type that submitted the payload. None if the task named none, as with version 1.
     payload_version: int | None = field(default=None, compare=False)
 
 
+#: An `async def` that runs as a workflow after a task has failed for good.
 OnFailure = Callable[[Context, FailedTask], Awaitable[object]]
 
 

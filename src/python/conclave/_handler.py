@@ -13,12 +13,15 @@ from ._tries import Tries
 from .errors import invalid
 from .tasks import Defaults, TaskType, checked_defaults
 
-#: Gets a payload as plain JSON, and the version that wrote it, if that is known. It may be an `async def`.
+#: Converts an older payload. It gets plain JSON, and the version that wrote it, if that is known. It may be an `async
+#: def`.
 Migrate = Callable[[Any, int | None], object]
 
 
 class Handler[P, R](TaskType[P, R]):
-    """A task type with its function. Submit it, or call it with a fake context in a test."""
+    """
+    What `App.task` and `App.workflow` make of a function. Pass it wherever a call takes a type, or to `FakeContext`.
+    """
 
     def __init__(
         self,

@@ -29,22 +29,26 @@ _LAST_NUMBER = 2**53 - 1
 
 @dataclass(frozen=True)
 class Piece:
-    """
-    A `value` from `write`, a `log` line in `text`, a `gap` for pieces that are no longer kept, or a `restart`.
-    After a `restart`, discard the pieces that it `withdraws`: that work is repeated.
-    """
+    """One item of a task's output."""
 
+    #: A `value` from `ctx.write`, a `log` line, a `gap` for pieces that are no longer kept, or a `restart` of work
+    #: whose output is written again.
     kind: Literal["value", "log", "gap", "restart"]
+    #: The attempt that wrote it.
     attempt: int
-    #: Of a `restart`, the last piece of its attempt that still counts.
+    #: Its position in that attempt. For a `restart`, that of the last piece which still counts.
     number: int
+    #: For a `value`, what the handler wrote, as plain JSON.
     value: Any = None
+    #: For a `log`, its line.
     text: str = ""
+    #: For a `log`, its fields.
     fields: dict[str, Any] = field(default_factory=dict)
     #: The reader has had this piece before a `restart`, which withdrew it together with those of another step.
     is_repeat: bool = False
 
     def withdraws(self, earlier: Piece) -> bool:
+        """Whether this is a `restart` after which the reader must discard the `earlier` piece."""
         return self.kind == "restart" and (earlier.attempt, earlier.number) > (self.attempt, self.number)
 
 

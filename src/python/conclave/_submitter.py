@@ -7,6 +7,8 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Submitter:
+    """Who has submitted a task."""
+
     #: The name of a token, of a person who is signed in, or of a NATS user.
     name: str
     #: An HTTP server has authenticated the name. Otherwise it is only what the sender has claimed.

@@ -8,5 +8,5 @@ class Typed[Returned]:
 
 
 def typed[Returned](annotation: TypeForm[Returned], /) -> Typed[Returned]:
-    """With `returns=typed(Order)`, the result's static type is `Order`. At run time, this returns its argument."""
+    """Gives a result its static type, as in `returns=typed(Order)`. At run time, this returns its argument."""
     return cast("Typed[Returned]", annotation)

@@ -31,7 +31,7 @@ class _Decorator(Protocol):
 
 
 class App:
-    """Run it with `python -m conclave MODULE:NAME`."""
+    """The handlers of a worker. Run them with `python -m conclave MODULE:NAME`, or with a `Worker`."""
 
     def __init__(
         self,
@@ -40,8 +40,12 @@ class App:
         around: Sequence[Around] = (),
     ) -> None:
         """
-        `lifespan` is entered on the loop of the handlers before the worker joins, and left after it has left.
-        The hooks in `around` surround each attempt and each try of a step.
+        Creates an app without handlers. Its decorators add them.
+
+        Args:
+            lifespan: Returns a context manager, which the worker enters on the handlers' event loop before it joins,
+                and exits after it has left. Open pools and clients there.
+            around: Hooks that surround each attempt, and each try of a step.
         """
         if not isinstance(around, list | tuple):
             raise invalid("around", "must be a list of hooks")
@@ -63,9 +67,15 @@ class App:
         on_failure: OnFailure | None = None,
     ) -> _Decorator:
         """
-        A handler that runs from start to end in each attempt. A plain `def` runs in a thread.
-        `defaults` are options of `submit`, or a function of the payload that returns them. They apply to each task of
-        the type, however it is submitted, and the submitter's own options win.
+        Defines a handler that runs from its start in each attempt. The function takes a `Context` and at most one
+        payload. A plain `def` runs in a thread.
+
+        Args:
+            name: The name of the type. Default: the function's name.
+            version: The version of this code. An app may have several versions of a type.
+            defaults: Options for each task of the type, however it is submitted.
+            migrate: Converts a payload that an older version has submitted.
+            on_failure: A workflow that runs each time a task of the type has failed for good.
         """
         _check_name(name, "task")
 
@@ -95,13 +105,25 @@ class App:
         on_failure: OnFailure | None = None,
     ) -> _Decorator:
         """
-        A handler whose steps and waits are recorded. A step that raises is tried for an hour, unless the
-        error is among `errors`.
-        `changed` lists the names that this code has added or removed, in which `*` stands for any text.
-        `index` has up to eight fields by which `where` finds runs, each with a function of the payload.
-        `defaults` are as for `task`. `strict_results` is always on: a step's refused result stops the task.
-        `cleanup` is how long the handler may go on with steps after its task is cancelled or has expired: by default
-        seven days. With `False`, it stops where it is.
+        Defines a handler whose steps and waits are recorded, so that it continues after a crash. The function is a
+        deterministic `async def` that takes a `Context` and at most one payload.
+
+        Args:
+            name: The name of the type. Default: the function's name.
+            version: The version of this code. An app may have several versions of a type.
+            defaults: Options for each task of the type, however it is submitted.
+            migrate: Converts a payload that an older version has submitted.
+            on_failure: A workflow that runs each time a task of the type has failed for good.
+            index: Up to eight fields by which the filter `where` finds runs. `ctx.index` changes them.
+            errors: Exception classes that are final: a step that raises one is not retried.
+            changed: The names of steps and waits that this code adds, removes or moves on purpose. `*` stands for any
+                text.
+            step_retries: The default of a step's `retries`.
+            step_backoff: The default of a step's `backoff`.
+            step_timeout: The default of a step's `timeout`.
+            strict_results: Leave it out. A step's result that fails validation always stops the task.
+            cleanup: How long the handler may run steps after its task is cancelled or has expired. With False, it stops
+                where it is. Default: seven days.
         """
         _check_name(name, "workflow")
         if not isinstance(errors, list | tuple) or not all(_is_error_class(each) for each in errors):
@@ -138,7 +160,10 @@ class App:
         return decorate
 
     def vote[V: Voter](self) -> Callable[[V], V]:
-        """The function that decides each worker's vote on a proposal. Without one, a worker is no voter."""
+        """
+        Defines the function that casts the worker's vote. It gets a `Proposal`, and returns a `Vote` or a `Choice`. A
+        worker without one does not vote.
+        """
 
         def decorate(function: V) -> V:
             if self.voter is not None:

@@ -27,7 +27,17 @@ def connect(
     carried: CarriedSource | None = None,
     **options: Unpack[ConnectOptions],
 ) -> Fleet:
-    """Starts a thread for the connection. After a `fork`, the child connects by itself at its first call."""
+    """
+    Like `conclave.connect`, for code without an event loop. The client has the same methods without `await`, and any
+    thread may use it.
+
+    It starts one thread for the connection. After a `fork`, the child process reconnects at its first call.
+
+    Args:
+        servers: As for `conclave.connect`.
+        timeout: As for `conclave.connect`.
+        carried: As for `conclave.connect`. It is called in the caller's thread.
+    """
     thread = _LoopThread(checked_source(carried))
     try:
         return Fleet(thread, thread.wait(client.connect(servers, timeout=timeout, carried=_carried.get, **options)))

@@ -42,35 +42,43 @@ _EFFECT_OPTIONS = frozenset(("cancellable", "undo", "commits"))
 
 
 class _UntypedStepOptions(TypedDict, total=False):
-    #: Tries after the first. `math.inf` has no limit. Default: for an hour, or 3 for an invalid request.
+    #: The most tries after the first. `math.inf` has no limit. Default: as many as fit into an hour, or 3 for an
+    #: invalid request.
     retries: float | None
-    #: The longest pause before the second try. Each later one is twice as long, up to 280 s, or 60 s with `retries`.
+    #: The longest wait before the second try. It doubles with each try, up to 280 s, or up to 60 s if you set
+    #: `retries`.
     backoff: Duration | None
-    #: The time limit of each try.
+    #: The time limit of each try. Default: none.
     timeout: Duration | None
-    #: The function is never called a second time. If it was cut off, the step raises `Interrupted`.
+    #: The function is never called a second time. If a crash interrupts it, the step raises `Interrupted`.
     at_most_once: bool
     #: False lets the step begin and finish although its task is cancelled.
     cancellable: bool
-    #: The point of no return: its success forgets the undos, and a cancellation stops nothing up to the next wait.
+    #: Marks the point of no return. Its success forgets the undos, and a cancellation stops nothing until the next
+    #: wait.
     commits: bool
 
 
 class StepOptions(_UntypedStepOptions, total=False):
+    """The options of one step."""
+
     #: The type of the result. Default: the function's annotation, or else plain JSON.
     returns: object
 
 
 class EffectOptions[T](TypedDict, total=False):
-    """As for a step."""
+    """What a `call`, `start`, `send` or `request` does if its run is cancelled or fails."""
 
+    #: False lets the operation begin and finish although its task is cancelled.
     cancellable: bool
+    #: The compensation, as for a step.
     undo: UndoOption[T]
+    #: Marks the point of no return, as for a step.
     commits: bool
 
 
 class ChildOptions[T](TaskOptions, EffectOptions[T], total=False):
-    pass
+    """The options of a task that a workflow calls or starts."""
 
 
 def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries:
@@ -113,7 +121,10 @@ def _checked_name(name: object, length_max: int = _NAME_LENGTH_MAX) -> str:
 
 
 def step_key() -> str:
-    """Inside a step: a key that is the same in every try. Give it to the service that must not act twice."""
+    """
+    Inside a step, returns a key that is the same in every try. Pass it as the idempotency key to a service that must
+    not act twice.
+    """
     current = current_try.get()
     if current is None:
         raise invalid("step_key", "works only inside a step")
@@ -148,9 +159,13 @@ class Successor:
 
 
 class Accepted[T]:
-    """A request that `accept` has taken. Steps and waits may come before its answer, and the first answer counts."""
+    """
+    A request that `Context.accept` has taken. Steps and waits may come before its reply. Only the first `reply` or
+    `reject` counts.
+    """
 
     def __init__(self, context: Context, name: str, message: T, number: int) -> None:
+        #: The caller's message.
         self.message = message
         self._context = context
         self._awaits = context._awaits
@@ -159,19 +174,25 @@ class Accepted[T]:
 
     @must_be_awaited
     async def reply(self, value: object = None) -> None:
+        """Makes the caller's `request` return this value."""
         answer = {"number": self._number, "value": plain.dump_checked(value, "answer")}
         await self._context._perform(Reply(f"{self._name} (reply)", answer))
 
     @must_be_awaited
     async def reject(self, error: Exception) -> None:
-        """The caller gets this error."""
+        """Makes the caller's `request` raise this error."""
         if not isinstance(error, Exception):
             raise invalid("error", "must be an exception")
         await self._context._perform(Reply(f"{self._name} (reject)", rejection(self._number, error)))
 
 
 class Context:
-    """The methods that take a `name` are for workflows. Each name may be used once in a task."""
+    """
+    The first argument of a handler.
+
+    Steps, waits, children, messages and votes are operations, which only a workflow has. Await each. A replay finds an
+    operation's outcome by its `name`, so a run may use each name only once.
+    """
 
     def __init__(self, handler: Handler[Any, Any], host: Host, assignment: Assignment, payload: object = None) -> None:
         self._handler = handler
@@ -182,19 +203,22 @@ class Context:
         self._successor: Successor | None = None
         self._commits, self._undo_alls = itertools.count(1), itertools.count(1)
         self._failure = assignment.get("failure")
+        #: The task's id.
         self.id: str = assignment["id"]
+        #: The task's name, if it has one.
         self.name: str | None = assignment.get("name")
-        #: Counts from 1. A workflow gets a new attempt after each suspension, so do not decide by it.
+        #: The number of the attempt, from 1. A workflow gets a new attempt after each suspension, so it must not branch
+        #: on this.
         self.attempt: int = assignment["attempt"]
-        #: Grows from one attempt to the next, so a store that refuses a lower one refuses a stale attempt.
+        #: A fencing token. It grows with each attempt, so a store that refuses lower tokens refuses stale attempts.
         self.attempt_token: int = assignment.get("attemptToken", self.attempt) + assignment.get("tokenOffset", 0)
-        #: What the task's submitter has sent along, such as a tenant or a trace.
+        #: The strings that the submitter has sent along, such as a tenant or a trace.
         self.carried = carried_in(assignment)
-        #: Who has submitted the task, or the task that has begun it. None for a schedule's, or without a name.
+        #: Who has submitted this task, or the task that began it. None if that is unknown, as for a schedule's task.
         self.submitter: Submitter | None = submitter_in(assignment)
         #: The version that first ran the task.
         self.start_version: int = assignment.get("startVersion", 1)
-        #: None unless a schedule has submitted the task.
+        #: The tick, if a schedule has submitted the task.
         self.tick: Tick | None = tick_in(assignment)
         # The handler may change its payload, so the functions run before it.
         self._index = WorkflowIndex(handler.index, handler.version, payload)
@@ -204,9 +228,12 @@ class Context:
     @property
     def is_cancelled(self) -> bool:
         """
-        For a plain `def`, which cannot be interrupted. An `async def` gets `CancelledError`. Inside a step, it is also
-        true after the step's own timeout or cancellation, and what the function returns after seeing that is ignored.
-        In a workflow's handler, it is true once that has got `Cancelled`. It is false in the steps of the cleanup.
+        Whether the work should stop. Check it in a plain `def`, which cannot be interrupted; an `async def` gets
+        `CancelledError`.
+
+        Inside a step, it is also true after the step's own timeout or cancellation. Once the function has seen it true,
+        its result is ignored. In a workflow's handler, it is true once that has got `Cancelled`. It is false in the
+        steps of the cleanup.
         """
         return self._host.is_cancelled
 
@@ -215,6 +242,7 @@ class Context:
         self._host.write({"kind": "value", "value": plain.dump(value, "value")})
 
     def log(self, text: str, /, **fields: object) -> None:
+        """Adds a log line with these fields to the task's output."""
         piece: Json = {"kind": "log", "text": cut(str(text), 8192)}
         if fields:
             piece["fields"] = plain.dump(fields, "fields")
@@ -223,7 +251,9 @@ class Context:
         self._host.write(piece)
 
     def progress(self, share: float, note: str | None = None) -> None:
-        """Shows how far the task is, from 0 to 1. The next heartbeat carries it."""
+        """
+        Reports how far the task is, as a `share` from 0 to 1 with an optional `note`. The next heartbeat carries it.
+        """
         if not isinstance(share, int | float) or not 0 <= share <= 1:
             raise invalid("share", "must be a number from 0 to 1")
         self._host.set_progress({"share": float(share)} | ({} if note is None else {"note": cut(str(note), 255)}))
@@ -237,13 +267,18 @@ class Context:
             self._host.set_index(self._index.stored)
 
     def now(self) -> datetime:
-        """The time of the start, or of the latest end that the handler has got. A replay gets the same."""
+        """
+        Returns the time of the task's start, or of the latest outcome that the handler has got. A replay gets the same
+        time. It is refused inside a step.
+        """
         if current_try.get() is not None:
             raise invalid("now", "is for the handler; inside a step, use datetime.now")
         return datetime.fromtimestamp(self._host.time / 1000, UTC)
 
     def uuid(self, name: str) -> uuid.UUID:
-        """An id that every attempt derives alike from the task and `name`. It is no secret."""
+        """
+        Returns a UUID that derives from the task and `name`, and so is the same in every attempt. It is not secret.
+        """
         if not isinstance(name, str) or not name:
             raise invalid("name", 'of uuid must be a string that is not empty, as in ctx.uuid("payment")')
         digest = hashlib.sha256(encode([self._key_id, self._fresh_generation, 0, name])).digest()
@@ -251,16 +286,19 @@ class Context:
 
     @property
     def saved(self) -> Mapping[str, Any]:
-        """What earlier attempts have given to `save`, as plain JSON."""
+        """The values that earlier attempts have passed to `save`, as plain JSON."""
         return self._host.saved
 
     @must_be_awaited
     async def save(self, name: str, value: object) -> None:
-        """Returns when the ledger has the value, which replaces any of the same name. Also for tasks, and in steps."""
+        """
+        Stores a checkpoint, which replaces any value of the same name, and returns once it is in the ledger. It also
+        works in a plain task, and inside a step.
+        """
         await self._host.save(_checked_name(name), plain.dump(value, "value"))
 
     def save_blocking(self, name: str, value: object) -> None:
-        """`save` for a plain `def`."""
+        """Like `save`, for a plain `def`."""
         if _is_running_here(self._host.loop):
             raise invalid("save_blocking", "is for a plain def; in an async def, write await ctx.save(name, value)")
         saving = self._host.save(_checked_name(name), plain.dump(value, "value"))
@@ -329,8 +367,12 @@ class Context:
         **options: Unpack[StepOptions],
     ) -> Any:
         """
-        Calls the function until it succeeds or has no tries left, and saves its result. A replay gets that. `undo` runs
-        if the task is cancelled, expires or ends with a final error before a commit. False says that none is needed.
+        Calls the function with the arguments until it succeeds or has no tries left, and saves its result. A replay
+        gets the saved result, and does not call the function.
+
+        Args:
+            undo: The compensation, which runs if the task is cancelled, expires or ends with a final error before a
+                commit. False declares that the step needs none.
         """
         if inspect.iscoroutine(function):
             function.close()
@@ -355,7 +397,7 @@ class Context:
 
     @must_be_awaited
     async def undo_all(self) -> None:
-        """Awaits the effects that are under way, and runs the undos now, newest first."""
+        """Waits for the side effects that are in flight, and then runs the undos, newest first."""
         await self._mark(f"(undo all {next(self._undo_alls)})", Declaration("settles"))
 
     async def _mark(self, name: str, declared: Declaration) -> None:
@@ -365,7 +407,7 @@ class Context:
 
     @must_be_awaited
     async def sleep(self, name: str, time: Duration | datetime) -> None:
-        """Waits for a duration, or until a time, without a slot."""
+        """Waits durably for a duration, or until a `datetime` with a time zone. A long wait frees the task's slot."""
         if not isinstance(time, datetime):
             length = milliseconds(time, "time")
             await self._perform(Sleep(_checked_name(name), length=length))
@@ -401,9 +443,13 @@ class Context:
         timeout: Duration | None = None,
     ) -> Any:
         """
-        The oldest unread message, or None after `timeout`. It takes only messages whose field `type` is among `type`,
-        which defaults to the `Literal` of that field in the schema. One that does not match the schema is kept as a
-        failed task, and the wait goes on.
+        Returns the oldest unread message, converted to `schema`, and waits if there is none. A message that does not
+        match the schema is kept as a failed task, and the wait continues.
+
+        Args:
+            type: Takes only messages whose field `type` is this text, or is in this list. Default: the `Literal` of
+                that field in the schema, or else any message.
+            timeout: How long to wait before returning None. Default: no limit.
         """
         return await self._perform(_receive(_checked_name(name), schema, type, timeout, accepts=False))
 
@@ -435,7 +481,15 @@ class Context:
         type: str | Sequence[str] | None = None,
         timeout: Duration | None = None,
     ) -> Any:
-        """Like `receive`, for a request whose caller waits. One that does not match the schema is rejected."""
+        """
+        Like `receive`, for a request whose caller waits for a reply. It returns an `Accepted`. A request that does not
+        match the schema is rejected.
+
+        Args:
+            type: Takes only messages whose field `type` is this text, or is in this list. Default: the `Literal` of
+                that field in the schema, or else any message.
+            timeout: How long to wait before returning None. Default: no limit.
+        """
         taken = await self._perform(_receive(_checked_name(name, 190), schema, type, timeout, accepts=True))
         return None if taken is None else Accepted(self, name, *taken)
 
@@ -472,7 +526,7 @@ class Context:
     async def start(
         self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions[str]]
     ) -> Any:
-        """Submits a task once, and returns its id. It is no child, so it outlives this one."""
+        """Submits a task exactly once, and returns its id. The task is not a child, so it outlives this one."""
         task = self._task_of(type_of(type), payload, options)
         return await self._perform_effect(Start(_checked_name(name), task), _effect_options_in(options))
 
@@ -487,7 +541,10 @@ class Context:
     async def send(
         self, name: str, to: Address | str, message: object, /, **options: Unpack[EffectOptions[None]]
     ) -> None:
-        """Sends a message once, to a task's id or to `conclave.named(...)`. Raises `NOT_FOUND` or `ALREADY_ENDED`."""
+        """
+        Sends a message exactly once. `to` is a task's id, or `conclave.named(...)`. Raises `NOT_FOUND` or
+        `ALREADY_ENDED`.
+        """
         await self._perform_effect(Send(_checked_name(name), _outgoing(to, message)), options)
 
     @overload
@@ -527,8 +584,13 @@ class Context:
         **options: Unpack[EffectOptions[Any]],
     ) -> Any:
         """
-        Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
-        `Unanswered`, or `TimeoutError`, which does not withdraw the message.
+        Like `send`, but waits for the reply, and returns it. Raises the rejection, or `Unanswered` if the recipient
+        ends first.
+
+        Args:
+            returns: The type to which the reply is converted. Default: plain JSON.
+            timeout: How long to wait before raising `TimeoutError`, which does not withdraw the request. Default: no
+                limit.
         """
         send = _outgoing(to, message)
         codec, errors = codec_for(returns, "returns"), self._handler.errors
@@ -546,16 +608,26 @@ class Context:
         cancellable: bool = True,
         **options: Unpack[ProposalOptions],
     ) -> ProposalResult:
-        """Opens a vote once, and waits without a slot until it is decided. A no is a result, and raises nothing."""
+        """
+        Opens a vote of this `type` about the JSON `data`, and waits durably until it is decided. A rejection is a
+        result, and raises nothing.
+
+        Args:
+            cancellable: False lets the vote begin and finish although the task is cancelled.
+        """
         ask = Ask(_checked_name(name), proposal_fields(type, data, options))
         result: ProposalResult = await self._perform(ask, cancellable)
         return result
 
     def actor(self, type: str, name: str) -> ActorCalls:
+        """Addresses the actor with this type and key."""
         return ActorCalls(self, actor_address(type, name))
 
     def continue_as_new(self, payload: object = None) -> Any:
-        """Return this from the handler. The task then ends, and a successor begins with `payload` and no records."""
+        """
+        Return this call's value from the handler. The task then ends, and a successor begins with `payload` and an
+        empty journal.
+        """
         if not self._handler.is_workflow:
             raise DoNotRetry(f"continue_as_new is for workflows: define {self._handler.name} with @app.workflow()")
         self._host.before_successor()
@@ -607,7 +679,14 @@ class ActorCalls:
         timeout: Duration | None = None,
         **options: Unpack[EffectOptions[Any]],
     ) -> Any:
-        """A `request` with this `name` that calls the method."""
+        """
+        Calls a method, and returns its result. It is a `Context.request` with this `name`.
+
+        Args:
+            returns: The type to which the result is converted. Default: plain JSON.
+            timeout: How long to wait before raising `TimeoutError`, which does not withdraw the request. Default: no
+                limit.
+        """
         message = call_message(method, argument)
         return await self._context.request(name, self._address, message, returns=returns, timeout=timeout, **options)
 
@@ -615,7 +694,7 @@ class ActorCalls:
     async def send(
         self, name: str, method: str, argument: object = None, /, **options: Unpack[EffectOptions[None]]
     ) -> None:
-        """Stores the call, and does not wait for its end."""
+        """Calls a method without waiting for its result. It is a `Context.send` with this `name`."""
         await self._context.send(name, self._address, call_message(method, argument), **options)
 
 

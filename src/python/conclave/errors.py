@@ -9,7 +9,7 @@ from typing import Any
 
 
 class ConclaveException(Exception):
-    """The base of every error class in this module."""
+    """The base of all of Conclave's exception classes."""
 
     def __reduce__(self) -> str | tuple[Any, ...]:
         """By default, pickle calls the constructor with the message alone, and drops the cause."""
@@ -22,11 +22,13 @@ class ConclaveException(Exception):
 
 
 class ConclaveError(ConclaveException):
-    """A refusal by the fleet or by this package. `code` is stable, as in `NOT_FOUND` or `INVALID`."""
+    """The fleet, or this package, has refused a call."""
 
     def __init__(self, code: str, message: str, fields: Sequence[Mapping[str, str]] = ()) -> None:
         super().__init__(message)
+        #: A stable code, such as `NOT_FOUND` or `INVALID`.
         self.code = code
+        #: For `INVALID`, each wrong `field` with its `message`.
         self.fields = [dict(each) for each in fields]
 
 
@@ -35,14 +37,19 @@ class DoNotRetry(ConclaveException):
 
 
 class RetryLater(ConclaveException):
-    """Ends the attempt without using a retry. The task runs again `after` this time, or these seconds.
-
-    `pause` names work to pause for the same time: the task's own `type:NAME`, its group, or one of its capabilities.
-    """
+    """Raise this to end the attempt without using a retry."""
 
     pause: str | None = None
 
     def __init__(self, after: timedelta | float, message: str = "retry later", *, pause: str | None = None) -> None:
+        """
+        The `message` is shown as the reason why the task waits.
+
+        Args:
+            after: How long the task waits before it runs again.
+            pause: Other work to pause for the same time: the task's own `type:NAME`, its group, or one of its
+                capabilities.
+        """
         super().__init__(message)
         self.after_ms = milliseconds(after, "after")
         if pause is not None:
@@ -53,28 +60,32 @@ class RetryLater(ConclaveException):
 
 class Cancelled(asyncio.CancelledError, ConclaveException):
     """
-    A workflow's task was cancelled, or has expired. Unlike the `CancelledError` of a suspension, it is an `Exception`.
-    The block that handles it may run any operation.
+    A workflow's task was cancelled, or has expired. Unlike the `CancelledError` of a suspension, this is an
+    `Exception`. In a run without undos, the block that handles it may run any operation.
     """
 
     # By this class's name, the leader knows that a cleanup has ended normally.
     def __init__(self, is_expiry: bool = False) -> None:
         super().__init__("the task has expired" if is_expiry else "the task was cancelled")
+        #: The task has expired, and was not cancelled.
         self.is_expiry = is_expiry
 
 
 class Interrupted(ConclaveException):
-    """A step with `at_most_once` was cut off, so its effect is unknown. `step` is its name."""
+    """A crash has interrupted a step with `at_most_once`, so its side effect is unknown."""
 
     def __init__(self, step: str) -> None:
         super().__init__(f"step {step} was cut off, so its effect is unknown; at_most_once keeps it from running again")
+        #: The name of the step.
         self.step = step
 
 
 class RemoteError(ConclaveException):
-    """An error whose class this process does not have, such as one from TypeScript. It keeps its fields."""
+    """An error whose class this process does not have, such as one from TypeScript. Its fields are attributes."""
 
+    #: The name of the original class.
     name: str = "Error"
+    #: The original's code, if it had one.
     code: Any = None
 
 
@@ -83,22 +94,26 @@ class TaskFailed(ConclaveException):
 
     def __init__(self, message: str, id: str, status: str) -> None:
         super().__init__(message)
+        #: The task's id.
         self.id = id
+        #: `failed` or `cancelled`.
         self.status = status
         #: The steps that a cancelled run has left undone, or None if it is not unfinished.
         self.unfinished: list[str] | None = None
 
 
 class ChildFailed(TaskFailed, DoNotRetry):
-    """What `call` raises. Uncaught, it fails the parent at once, since the child has used its own retries."""
+    """The child of a `Context.call` has failed. If the parent does not catch it, the parent fails without a retry."""
 
 
 class Unanswered(ConclaveException):
-    """The task has not answered. `reason` is `completed`, `continued`, `cancelled`, `failed` or `skipped`."""
+    """The recipient of a request has not replied, and no longer will."""
 
     def __init__(self, id: str, reason: str) -> None:
         super().__init__(f"task {id} has not answered the request: {reason}")
+        #: The recipient's id.
         self.id = id
+        #: `completed`, `continued`, `cancelled`, `failed` or `skipped`.
         self.reason = reason
 
 

@@ -11,30 +11,51 @@ from .votes import Decision
 
 
 class ProposalOptions(TypedDict, total=False):
-    """The options of a proposal in TypeScript. `timeout` is `timeoutMs`."""
+    """Who votes on a proposal, and what decides it. By default, all agents with a vote function vote."""
 
+    #: A text for people, of at most 4,096 characters.
     description: str
+    #: The name that is shown as the proposer.
     proposer: str
+    #: How long the vote stays open. Default: 30 s for a client, an hour in a workflow, and a day with people.
     timeout: Duration
+    #: Up to 64 capabilities. For each of these seats, one agent with that capability is asked.
     panel: Sequence[str]
+    #: How many seats of the `panel` must approve. Default: a majority.
     needs: int
+    #: No agent fills two seats. Default: True.
     distinct: bool
+    #: 2 to 64 texts, of which each seat returns one as a `Choice`.
     choices: Sequence[str]
+    #: The names of up to 256 people who must approve.
     people: Sequence[str]
+    #: Up to 64 teams, any member of which may approve.
     teams: Sequence[str]
+    #: How many of the `people` must approve, by default all. With `teams`, how many members must, by default one.
     approvals: int
+    #: The agents must approve in addition to the `people` or `teams`. Default: False.
     agents: bool
+    #: The fraction of the total voting weight that must take part. Default: the fleet's setting, 0.5.
     quorum: float
+    #: How much each agent's vote counts. Default: `"equal"`.
     weighting: Literal["equal", "health", "priority"]
 
 
 @dataclass(frozen=True)
 class Ballot:
+    """One vote on a proposal."""
+
+    #: The id of the agent, or the name of the person.
     voter: str
+    #: What the voter has decided.
     decision: Decision
+    #: The reason that the voter gave.
     reason: str | None = None
+    #: A person has voted, and not an agent.
     is_person: bool = False
+    #: On a panel, the capability for which the agent has voted.
     seat: str | None = None
+    #: The one of the proposal's `choices` that the voter has chosen.
     choice: str | None = None
     #: The team as whose member the person has voted.
     team: str | None = None
@@ -42,16 +63,20 @@ class Ballot:
 
 @dataclass(frozen=True)
 class ProposalResult:
-    """It is true only if approved, so a condition that omits `.approved` does not take a no for a yes."""
+    """The outcome of a vote. It is truthy only if the proposal was approved."""
 
+    #: The proposal's id.
     id: str
+    #: How the vote has ended.
     status: Literal["approved", "rejected", "expired", "withdrawn"]
     #: The one of `choices` that has reached `needs`.
     choice: str | None = None
+    #: The votes that were cast.
     ballots: tuple[Ballot, ...] = ()
 
     @property
     def approved(self) -> bool:
+        """Whether the status is `approved`."""
         return self.status == "approved"
 
     def __bool__(self) -> bool:

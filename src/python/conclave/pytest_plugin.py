@@ -26,15 +26,20 @@ _PATIENCE = 60
 
 
 class LocalFleet:
-    """Everything that it starts ends with the test."""
+    """The value of the fixture `conclave_fleet`. Everything that it starts ends with the test."""
 
     def __init__(self, url: str, cleanups: contextlib.ExitStack) -> None:
+        #: The URL of the fleet's NATS server.
         self.url = url
+        #: A blocking client of the fleet.
         self.client = cleanups.enter_context(blocking.connect(url))
         self._cleanups = cleanups
 
     def serve(self, app: App, **options: Any) -> Worker:
-        """Runs a worker with these options in threads of this process, so that its handlers see the test's patches."""
+        """
+        Runs a worker in threads of this process, so that its handlers see the test's patches. It takes the options of
+        `Worker`.
+        """
         options.setdefault("drain", 0)
         worker = Worker(app, self.url, **options)
         ended: Future[None] = Future()
@@ -60,7 +65,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def conclave_fleet(
     pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[LocalFleet]:
-    """An empty fleet of this test's own. `NATS_URL` names it, so the code under test cannot reach another."""
+    """
+    A pytest fixture that starts a real, empty fleet for one test. It points `NATS_URL` at that fleet, so the code under
+    test cannot reach another.
+    """
     with contextlib.ExitStack() as cleanups:
         url = cleanups.enter_context(_running(_command(pytestconfig), tmp_path_factory.mktemp("conclave")))
         for name in (

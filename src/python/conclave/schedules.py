@@ -15,19 +15,24 @@ from .tasks import Duration, TaskOptions, TaskType, task_fields
 
 @dataclass(frozen=True)
 class Tick:
+    """The tick of a schedule that has submitted a task."""
+
     #: The name of the schedule.
     schedule: str
     #: The time for which the tick was planned, or that of a manual run. It is the same in every attempt.
     at: datetime
+    #: The task was submitted by `run_schedule` or by an operator.
     is_manual: bool = False
 
 
 class ScheduleOptions(TaskOptions, total=False):
-    """Give either `cron` or `every`. The other options are those of each task."""
+    """When a schedule ticks. Set either `cron` or `every`. The options of a task apply to the task of each tick."""
 
+    #: A cron expression, such as `"0 9 * * 1-5"`.
     cron: str
     #: The IANA time zone of `cron`. Default: UTC.
     timezone: str | ZoneInfo
+    #: The time between two ticks, at least a second.
     every: Duration
     #: Also tick while one of its tasks is open. Default: such a tick is skipped.
     overlap: bool

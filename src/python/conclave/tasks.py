@@ -18,7 +18,10 @@ _NO_START = sentinel("_NO_START")
 
 
 class TaskType[P, R]:
-    """A type's name, payload and result. `App` makes these; make one yourself for a type that is handled elsewhere."""
+    """
+    The name, payload and result of a type of task. Each handler is one. Create one yourself for a type that another
+    program handles.
+    """
 
     is_workflow = False
     #: Options in their wire form, or a function of the payload. Only a decorator sets them.
@@ -27,11 +30,21 @@ class TaskType[P, R]:
     _invariant: Callable[[P], P]
 
     def __init__(self, name: str, *, payload: type[P] | Any = Any, result: type[R] | Any = Any, version: int = 1):
+        """
+        Raises `INVALID` for a type that cannot be stored.
+
+        Args:
+            payload: The type of the payload. Default: any JSON.
+            result: The type of the result. Default: plain JSON.
+            version: The tasks go only to workers that have at least this version of the handler.
+        """
         if not isinstance(name, str) or not name:
             raise invalid("type", "must be a task type, or the name of one")
         if type(version) is not int or version < 1:
             raise invalid("version", "must be a whole number from 1")
+        #: The name by which the fleet knows the type.
         self.name = name
+        #: The version of its handler.
         self.version = version
         self.payload = codec_for(payload, f"the payload of {name}")
         self.result = codec_for(result, f"the result of {name}")
@@ -43,47 +56,73 @@ class TaskType[P, R]:
 class DaemonOptions(TypedDict, total=False):
     """The options of a task that runs until it is stopped."""
 
-    #: If false, the daemon does not move for an even spread.
+    #: If False, the daemon is not moved to even out the load. Default: True.
     rebalance: bool
     #: An attempt fails when it has not called `ctx.progress` for this long.
     progress_timeout: Duration
 
 
 class BackoffOptions(TypedDict, total=False):
-    """The wait before the first retry, which doubles with each further one, and the longest wait."""
+    """The wait before a retry. It doubles with each retry, and jitter shortens it by up to half."""
 
+    #: The wait before the first retry.
     first: Duration
+    #: The longest wait.
     max: Duration
 
 
 class TaskOptions(TypedDict, total=False):
-    """The options of a task in TypeScript, in Python's spelling. `timeout` is `runTimeoutMs`."""
+    """The options of one task."""
 
+    #: At most one open task of a type has this name. A second submit returns that task.
     name: str
+    #: With `name`. If True, a second submit returns the first task even after that has ended, for 30 days. If False, it
+    #: starts another. By default it starts another, but raises `ALREADY_ENDED` if it repeats the payload of a completed
+    #: workflow.
     once: bool
+    #: With `name`. Cancels the task that has the name if that has not begun or is a daemon, and otherwise waits for its
+    #: end. With `delay`, this is a debounce.
     replaces: bool
+    #: Submitting the same task with this key returns the first task, until three days after its end.
     idempotency_key: str
+    #: From 1 to 10. Tasks with 10 run first. Default: 5.
     priority: int
+    #: The most retries after failed attempts. Default: 3, or as many as fit into an hour if the task's service is down
+    #: or another task has begun it.
     max_retries: int
-    #: A duration alone is the wait before the first retry.
+    #: The wait before a retry. A duration alone is the wait before the first one.
     backoff: Duration | BackoffOptions
+    #: An attempt that runs longer is stopped, and counts as failed. Default: no limit.
     timeout: Duration
+    #: How long the task waits before it may run, up to a year.
     delay: Duration
-    #: Needs a time zone.
+    #: Instead of `delay`, the time from which the task may run. It needs a time zone.
     run_at: datetime
+    #: With `replaces`. The task is due at most this long after the first of the tasks that replaced each other.
     max_delay: Duration
+    #: The task fails with `EXPIRED` if no agent has it this long after its submission. A running workflow then stops as
+    #: for a cancellation.
     expires: Duration
+    #: The task's group as `KIND:NAME`, such as `tenant:acme`. Groups take turns, and can be limited and paused.
     group: str
+    #: What each attempt uses of a rate limit, such as a model's tokens. Default: 1.
     cost: int
+    #: Up to ten texts by which filters find the task, such as `customer:42`. Its children inherit them.
     tags: Sequence[str]
+    #: Only agents with all of these capabilities get the task.
     capabilities: Sequence[str]
+    #: The id of the only agent that may run the task.
     agent: str
+    #: The task runs until it returns, is cancelled or raises `DoNotRetry`. It restarts after any other error, and can
+    #: move between agents. A workflow cannot be a daemon.
     daemon: bool | DaemonOptions
+    #: Whether the task's output and logs are stored. Default: only for workflows and named tasks.
     keep_output: bool
+    #: Up to 2 KiB of strings, which the handler reads as `ctx.carried`. Its children and messages inherit them.
     carried: Carried
 
 
-#: The options of each task of a type, unless its submitter gives others. A function gets the handler's payload.
+#: Options for each task of a type, or a function that returns them for a payload. A submitter's own options win.
 Defaults = TaskOptions | Callable[[Any], TaskOptions] | None
 
 #: By wire option, those that a task cannot have beside it.
@@ -218,7 +257,13 @@ class Address:
 
 
 def named(type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Address:
-    """The open task of this type and name. If there is none, a message starts it with the payload `or_start`."""
+    """
+    Addresses the open task of this type and name, for `ctx.send` and `ctx.request`.
+
+    Args:
+        or_start: If no open task has the name, a message first starts one with this payload. Default: the message is
+            refused.
+    """
     type = type_of(type)
     if not isinstance(name, str) or not name:
         raise invalid("name", "must be a string that is not empty")

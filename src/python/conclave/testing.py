@@ -43,15 +43,13 @@ class WouldWait(BaseException):
 
 class FakeContext[P, R]:
     """
-    Runs a handler once, on any event loop. Steps run, and get twenty tries by default, without a pause. Their results
-    and errors pass through their stored form. Operations end in this order: given messages, then running steps for at
-    most a second, then the earliest deadline, which advances `now`. If nothing can end, `run` raises `WouldWait`.
+    Runs a handler once, without a server, on any event loop.
 
-    `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
-    gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start. The task is
-    cancelled when it reaches the operation `cancel_at`. `failure` is the error for the workflow of an `on_failure`.
-    The result of an `ask` is a status such as `"approved"`, or a `ProposalResult`. Each undo runs as the
-    step `NAME (undo)`.
+    Steps run, and get twenty tries by default, without a backoff. Their results and errors pass through their stored
+    form. Each undo runs as the step `NAME (undo)`.
+
+    Operations end in this order: the given messages, then running steps for at most a second, then the earliest
+    deadline, which advances the time. If nothing can end, `run` raises `WouldWait`.
     """
 
     def __init__(
@@ -70,6 +68,24 @@ class FakeContext[P, R]:
         cancel_at: str | None = None,
         failure: Exception | None = None,
     ) -> None:
+        """
+        Takes the handler, and what the test supplies in place of a fleet.
+
+        Args:
+            results: Replaces the operations of these names with a value, an exception, or a function. The function gets
+                the step's arguments, the payload or the message. The result of an `ask` is a status such as
+                `"approved"`, or a `ProposalResult`.
+            messages: The messages that are in the mailbox from the start.
+            now: The time at which the task starts.
+            name: The handler's `ctx.name`.
+            start_version: The handler's `ctx.start_version`. Default: its own version.
+            tick: The handler's `ctx.tick`.
+            saved: The handler's `ctx.saved`.
+            carried: The handler's `ctx.carried`.
+            submitter: The handler's `ctx.submitter`.
+            cancel_at: Cancels the task when it reaches the operation of this name.
+            failure: The error of the failed task, for the workflow of an `on_failure` hook.
+        """
         self._handler = handler
         self._results = dict(results or {})
         self._order = Order(now.timestamp() * 1000, [plain.dump_checked(each, "message") for each in messages])
@@ -95,26 +111,30 @@ class FakeContext[P, R]:
         self._undos = FakeUndos(handler, self._undo, self.refuse)
         self._pieces: list[tuple[Json, Try | None]] = []
         self._is_aborted = False
-        #: What earlier attempts have saved, and the latest of each name that this one has.
+        #: The values that earlier attempts have saved.
         self.saved: dict[str, Any] = plain.dump(dict(saved or {}), "saved")
+        #: The latest value of each name that this run has saved.
         self.saves: dict[str, Any] = {}
-        #: By the name of its operation, as JSON: the type and payload of each `start`, and each `send` with its `to`.
+        #: The `type` and `payload` of each `start`, by the name of the operation.
         self.started: dict[str, Json] = {}
+        #: The `to` and `message` of each `send`, by the name of the operation.
         self.sent: dict[str, Json] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
         #: By the name of its `accept`, each reply as JSON, or the rejection.
         self.answers: dict[str, Any] = {}
+        #: The latest `share` and `note` of `ctx.progress`.
         self.progress: Json | None = None
-        #: The values of the workflow's indexed fields. They are empty while `index_error` says why one has none.
+        #: The values of the workflow's indexed fields. It is empty while there is an `index_error`.
         self.index: Json = {}
+        #: Why an indexed field has no value, or None.
         self.index_error: str | None = None
         #: The payload of `continue_as_new`, as JSON.
         self.successor: Any = None
 
     @property
     def time(self) -> float:
-        """In milliseconds since 1970."""
+        """The task's time, in milliseconds since 1970."""
         return self._order.time
 
     @time.setter
@@ -123,7 +143,7 @@ class FakeContext[P, R]:
 
     @property
     def is_cancelled(self) -> bool:
-        """A test may also set this, for a plain `def` that checks it."""
+        """The handler's `ctx.is_cancelled`. A test may set it, for a plain `def` that checks it."""
         if (current := current_try.get()) is not None:
             current.has_noticed = current.is_stopped
         return self._is_aborted or (self._cancellation.is_delivered if current is None else current.is_stopped)
@@ -139,10 +159,14 @@ class FakeContext[P, R]:
 
     @property
     def logs(self) -> list[str]:
+        """The lines that the handler has logged."""
         return [each["text"] for each, _ in self._pieces if each["kind"] == "log"]
 
     async def run(self, payload: P | None = None) -> R:
-        """Returns the result, or None after `continue_as_new`. Raises its error, or `TaskFailed` if cancelled."""
+        """
+        Runs the handler, and returns its result, or None after `continue_as_new`. Raises the handler's error, or
+        `TaskFailed` if the task was cancelled.
+        """
         handler = self._handler
         self.loop = asyncio.get_running_loop()
         given = handler.payload.load(handler.payload.dump_checked(payload, "payload", handler.name), "payload")

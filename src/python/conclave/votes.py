@@ -15,6 +15,7 @@ from .errors import invalid
 
 _REASON_LENGTH_MAX = 1024
 
+#: What a voter decides.
 Decision = Literal["approve", "reject", "abstain"]
 
 
@@ -22,7 +23,9 @@ Decision = Literal["approve", "reject", "abstain"]
 class Choice:
     """A vote for one of a proposal's `choices`."""
 
+    #: One of the proposal's `choices`.
     choice: str
+    #: Why the worker has chosen it.
     reason: str | None = None
 
 
@@ -32,16 +35,23 @@ Vote = Decision | tuple[Decision, str]
 
 @dataclass(frozen=True)
 class Proposal:
+    """What a worker's vote function is asked about."""
+
+    #: The proposal's id.
     id: str
+    #: Its type, such as `deploy.prod`.
     type: str
+    #: The proposer's text for people.
     description: str
     #: The proposer's JSON. For the approval of a task, it has the task's `type`, `target` and `payload`.
     data: Any
+    #: The name that the proposer gave.
     proposer: str
-    #: What was left until the deadline when the leader asked.
+    #: The time until the deadline, when the leader asked.
     time_left: timedelta
-    #: On a panel: the capability for which the worker is asked, and the answers to choose from, if there are any.
+    #: On a panel, the capability for which the worker is asked.
     seat: str | None = None
+    #: On a panel, the answers to choose from, if there are any.
     choices: tuple[str, ...] | None = None
     #: The submitter of the task that waits or asks, if that is known.
     submitter: Submitter | None = None

@@ -27,11 +27,13 @@ _SILENCE_MS_MAX = 3_600_000
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:
-    """A loop on which `Worker.serve` can run, as with `uvicorn --loop conclave:new_event_loop`."""
+    """Returns an event loop on which `Worker.serve` can run, as with `uvicorn --loop conclave:new_event_loop`."""
     return HandlerLoop()
 
 
 class Worker:
+    """Runs the handlers of an `App` as an agent of a fleet. A worker runs only once."""
+
     def __init__(
         self,
         app: App,
@@ -48,11 +50,19 @@ class Worker:
         **options: Unpack[ConnectOptions],
     ) -> None:
         """
-        `slots` is how many handlers run at once; by default ten, and one more beside each that seems to hang.
-        `drain` is how long they may go on after `stop`.
-        `threads` is how many threads all plain functions share; by default, each attempt has up to 32 of its own.
-        `max_silence` is how long a call may keep the interpreter's lock before the worker is declared dead.
-        A `retired` worker gets only the tasks that need its code.
+        Checks the options, and raises `INVALID` for a wrong one. It connects only in `run` or `serve`.
+
+        Args:
+            servers: The URLs of NATS servers, as a list or separated by commas. Default: `CONCLAVE_SERVERS`, else
+                `NATS_URL`, else `nats://127.0.0.1:4222`.
+            id: The agent's id, unique in the fleet. Default: `CONCLAVE_AGENT_ID`, or a new one.
+            slots: How many handlers run at once. Default: ten, and one more beside each that seems to hang.
+            capabilities: What tasks can require of this agent.
+            labels: Texts that describe the agent to operators.
+            drain: How long running handlers may continue after `stop`.
+            threads: How many threads all plain functions share. Default: each attempt has up to 32 of its own.
+            max_silence: How long a call may hold the GIL before the worker is declared dead.
+            retired: The worker gets only the tasks that need its code.
         """
         if not app.handlers and app.voter is None:
             raise invalid("app", "has no handlers; add one with @app.task() or @app.workflow()")
@@ -66,6 +76,7 @@ class Worker:
         if not isinstance(retired, bool):
             raise invalid("retired", "must be True or False")
         self._given_id = id or os.environ.get("CONCLAVE_AGENT_ID")
+        #: The agent's id.
         self.id = checked_id(self._given_id or _new_id(), "id")
         profile = Profile(
             handles=list(app.handlers),
@@ -118,7 +129,10 @@ class Worker:
             raise
 
     def stop(self) -> None:
-        """Takes no more tasks, lets the running ones end, and leaves. Any thread may call it; twice, it hurries."""
+        """
+        Takes no more tasks, lets the running ones end, and leaves. Any thread may call it. A second call cancels the
+        running tasks at once.
+        """
         self._is_stopped = True
         if (agent := self._agent) is not None:
             agent.stop()
