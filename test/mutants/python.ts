@@ -44,6 +44,30 @@ export const python: readonly Mutant[] = [
     tests: test('undo', 'test_code_that_has_lost_an_undo_diverges_and_the_check_says_so'),
   },
   {
+    breaks: 'in Python, a cancellation after a crash forgets the step that follows a short sleep',
+    file: source('_journal'),
+    find: 'return self.is_replaying or self._is_past_cut_off_sleep',
+    replace: 'return self.is_replaying',
+    tests: test('short_sleeps', 'test_after_a_crash_a_cancellation_undoes_the_step_that_follows'),
+  },
+  {
+    breaks: 'in Python, a step begins behind two short sleeps that are not stored',
+    file: source('_outbox'),
+    find: 'len(self._changes) == 1 and self._changes[0].is_sleep',
+    replace: 'self._changes[0].is_sleep',
+    tests: test('short_sleeps', 'test_after_a_crash_a_cancellation_undoes_the_step_that_follows'),
+  },
+  {
+    breaks: 'in Python, a failure discards the short sleep before its step',
+    file: source('_outbox'),
+    find: 'self.store_sleep()',
+    replace: '',
+    tests: test(
+      'short_sleeps',
+      'test_a_cancellation_of_a_run_that_has_failed_after_a_short_sleep_reaches_its_step',
+    ),
+  },
+  {
     breaks: 'in Python, a suspension stores the index of a finally block',
     file: source('_runner'),
     find: 'if not self._journal.is_ending:',

@@ -102,6 +102,10 @@ class Cancellation:
         return notice is not None and notice.get("wasCutOff", False) and not self._is_marked
 
     @property
+    def may_follow_unrecorded_work(self) -> bool:
+        return self.follows_lost_attempt or (not self._is_marked and self._attempt.assignment.get("followsLoss", False))
+
+    @property
     def needs_mail(self) -> bool:
         """Whether a message from before the cancellation may be missing. It would have to be delivered first."""
         return self.is_pending and self._journal.mailbox.complete_until < self._at
@@ -215,9 +219,9 @@ class Cancellation:
             return False
         return not (notice.get("hasBegun") or self._history.recorded)
 
-    def note_begun(self, operation: Operation, is_replaying: bool) -> None:
+    def note_begun(self, operation: Operation, is_within_loss: bool) -> None:
         """Decides what a cancellation means for the operation."""
-        if is_replaying and not self._is_marked and self._attempt.assignment.get("followsLoss"):
+        if is_within_loss and not self._is_marked and self._attempt.assignment.get("followsLoss"):
             operation.note_loss(self._attempt.now())
         if self._attempt.cancellation is not None or operation.kind == "step":
             branch = self._branches.of(operation.owner)

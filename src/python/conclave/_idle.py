@@ -9,12 +9,13 @@ from ._history import Recorded
 from ._loop import Activity
 from ._open_work import OpenWork
 from ._operations import Keyed, Operation, Receive, Scheduler
+from ._sleep import Sleep
 from ._turns import Turns
 from ._waits import OPEN_WAITS_FORMAT, list_of, note_in_place_of
 from ._wire import Changes, Completed, Outcome, Suspended, Wake
 
 _WAKE_TYPES_MAX = 64
-#: A shorter wait keeps its slot, in milliseconds. The other times are in seconds.
+#: A shorter wait keeps its slot, in milliseconds, unless it is a sleep. The other times are in seconds.
 _SHORT_WAIT_MS = 250
 #: The clock of a stall advances by one tick at a time, so time in which the loop is blocked does not count.
 _TICK = 0.1
@@ -44,6 +45,28 @@ class _Resting(Scheduler, Protocol):
     def diverge(self, what: str, expected: Recorded, instead: Operation | None) -> None: ...
 
 
+def must_suspend(journal: _Resting) -> bool:
+    """Whether the handler waits only for a sleep that ends its attempt. Otherwise a loop might never free its slot."""
+    work = journal.work
+    if len(work.open) != 1 or not isinstance(sleep := next(iter(work.waiting), None), Sleep):
+        return False
+    is_free = work.is_idle and journal.attempt.cancellation is None and not journal.activity.has_plain_work
+    return sleep.needs_suspension and is_free
+
+
+def _holds_slot(journal: _Resting, wait_ms: float) -> bool:
+    """Whether a wait ends so soon that the attempt stays. The first one ends in `wait_ms`."""
+    if wait_ms <= 0:
+        return not must_suspend(journal)
+    if wait_ms > _SHORT_WAIT_MS or journal.attempt.link.is_draining:
+        return False
+    cancellation, soon = journal.cancellation, journal.attempt.now() + _SHORT_WAIT_MS
+    waits = (each for each in journal.work.waiting if not isinstance(each, Sleep) or each.is_short)
+    return cancellation.next_answer_deadline <= soon or any(
+        cancellation.end_time(each, each.until) <= soon for each in waits
+    )
+
+
 def rest(journal: _Resting, missing: Recorded | None) -> None:
     """`missing` is the first record that the handler has yet to begin."""
     work, turns = journal.work, journal.turns
@@ -66,7 +89,7 @@ def rest(journal: _Resting, missing: Recorded | None) -> None:
     needs_mail = any(each.needs_mail for each in work.waiting)
     may_linger = is_idle and needs_mail and not is_draining and len(journal.names) >= _REPLAYED_MIN
     linger = len(journal.names) * _REPLAY - turns.idle_time if may_linger else 0
-    if is_idle and work.waiting and wait_ms > (0 if is_draining else _SHORT_WAIT_MS) and not is_delayed and linger <= 0:
+    if is_idle and work.waiting and not is_delayed and linger <= 0 and not _holds_slot(journal, wait_ms):
         return journal.end(_suspension(journal, until))
     is_brief = turns.idle_time < _PLAIN_WORK_DELAY
     if is_delayed and not is_brief and not journal.activity.has_warned:
@@ -118,6 +141,8 @@ def stall(journal: _Resting, missing: Recorded) -> None:
 
 def _suspension(journal: _Resting, until: float) -> Suspended:
     waiting = journal.work.waiting
+    if isinstance(first := next(iter(waiting)), Sleep):
+        first.record_beginning(journal)
     receives = [each.types for each in waiting if isinstance(each, Receive)]
     types = list(dict.fromkeys(name for each in receives for name in each or ()))
     wake: Wake = {

@@ -7,7 +7,7 @@ the same ends in the same order take the handler along the same path, however it
 
 Nothing has an effect before every outcome that the handler has seen is in the ledger. A step's result is stored before
 it is delivered. Any other outcome is stored with the next write, so that a retry repeats it if the handler raises
-first.
+first. The one exception is a step that follows a short sleep (`_sleep.py`).
 
 A step has not ended until its function has. While that of a cancelled step still runs, no other effect begins, and the
 attempt does not end, so a compensation or a retry cannot overtake it.
@@ -34,11 +34,12 @@ from ._handler import Handler
 from ._history import History, Recorded
 from ._mailbox import Mailbox
 from ._open_work import OpenWork, Ordered
-from ._operations import End, Keyed, Operation, Sleep, failed_end
+from ._operations import End, Keyed, Operation, failed_end
 from ._outbox import Change
 from ._output import current_try
 from ._recorder import Recorder
 from ._saves import WorkflowSaves
+from ._sleep import Sleep
 from ._stragglers import Stragglers
 from ._tries import is_answer
 from ._turns import Turns
@@ -83,6 +84,8 @@ class Journal:
         self.position = 0
         #: The handler has got no new outcome yet.
         self.is_replaying = True
+        #: Its only new outcome is that of a sleep which was cut off.
+        self._is_past_cut_off_sleep = False
         self._is_offer = attempt.durable.get("isDiverged", False)
         #: What the handler has returned, as a report, or raised.
         self.handler_end: Completed | Exception | None = None
@@ -92,6 +95,11 @@ class Journal:
     @property
     def is_ending(self) -> bool:
         return self.ending.done()
+
+    @property
+    def is_within_loss(self) -> bool:
+        """Whether an attempt that was lost may have begun the steps that the handler begins now."""
+        return self.is_replaying or self._is_past_cut_off_sleep
 
     # What the context calls.
 
@@ -207,7 +215,8 @@ class Journal:
         operation.is_unprompted = not self.turns.is_prompted
         if (contradiction := self.history.begin(operation)) is not None:
             return self.diverge(contradiction, self.history.recorded[operation.name], operation)
-        self.cancellation.note_begun(operation, self.is_replaying)
+        self._note_company(operation)
+        self.cancellation.note_begun(operation, self.is_within_loss)
         self._undos.note_begun(operation)
         self._stragglers.note_begun(operation)
         self.work.open[operation] = None
@@ -215,6 +224,14 @@ class Journal:
             self.work.held[operation] = None
         self.turns.idle_time = 0
         return self.turns.schedule()
+
+    def _note_company(self, operation: Operation) -> None:
+        """Tells a sleep whether it is the only open operation."""
+        if isinstance(first := next(iter(self.work.open), None), Sleep):
+            first.record_beginning(self)
+        elif first is None and isinstance(operation, Sleep) and operation.owner is self.root:
+            follows_loss = self.is_replaying and self.cancellation.may_follow_unrecorded_work
+            operation.note_alone(self.attempt, is_raced=self.activity.has_plain_work, follows_loss=follows_loss)
 
     def withdraw(self, operation: Operation, mark: Mark) -> None:
         """A replay cancels the operation at the same place, so only an open record or a result needs a record."""
@@ -311,12 +328,11 @@ class Journal:
         if missing is None:
             self._undos.advance()
         self._start_held(missing is None)
-        if not ordered and not self.is_ending:
+        if not ordered and not self.is_ending and not _idle.must_suspend(self):
             self._order_next()
         while ordered and ordered[0].is_stored and not self.is_ending:
             if not (first := ordered.popleft()).operation.is_closed:
-                self.is_replaying = False
-                return self._deliver(first)
+                return self._deliver_new(first)
             self.turns.schedule()
         if self.is_ending or self.turns.is_scheduled:
             return None
@@ -386,10 +402,10 @@ class Journal:
     def _order(self, operation: Operation, end: End) -> None:
         if self._undos.takes_end(operation, end):
             return None
-        self.cancellation.before_outcome()
+        if not _is_cut_off_sleep(operation):
+            self.cancellation.before_outcome()
         if not end.is_stored_first:
-            self.is_replaying = False
-            return self._deliver(self.recorder.add_end(operation, end, None))
+            return self._deliver_new(self.recorder.add_end(operation, end, None))
         ordered = self.recorder.add_end(operation, end, self.turns.schedule)
         self.work.ordered.append(ordered)
         self.outbox.flush()
@@ -414,6 +430,10 @@ class Journal:
             return ordered
         self.diverge(contradiction, recorded, operation)
         return None
+
+    def _deliver_new(self, ordered: Ordered) -> None:
+        self.is_replaying, self._is_past_cut_off_sleep = False, _is_cut_off_sleep(ordered.operation)
+        self._deliver(ordered)
 
     def _deliver(self, ordered: Ordered) -> None:
         operation, entry = ordered.operation, ordered.record["journal"]
@@ -506,3 +526,7 @@ class Journal:
         else:
             self.attempt.abort()
         self.saves.cancel()
+
+
+def _is_cut_off_sleep(operation: Operation) -> bool:
+    return isinstance(operation, Sleep) and operation.is_cut_off

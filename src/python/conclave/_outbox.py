@@ -36,6 +36,8 @@ class Change:
     writer: Try | None = None
     #: The end of an operation that has raised. It is stored only if the handler goes on from it.
     is_failure: bool = False
+    #: The only record of a sleep. One step may begin before it is stored, so it is never discarded.
+    is_sleep: bool = False
     size: int = field(init=False)
 
     def __post_init__(self) -> None:
@@ -58,10 +60,6 @@ class Outbox:
         self.error: Exception | None = None
         #: The commit that was refused with `error`, and whether it has the end of a step.
         self._refused: tuple[Changes, bool] | None = None
-
-    @property
-    def is_stored(self) -> bool:
-        return not self._changes and self._sender is None
 
     def add(self, change: Change) -> None:
         if children := change.fields.get("children"):
@@ -100,9 +98,13 @@ class Outbox:
         if self._sender is None and self._due > 0 and self.error is None:
             self._sender = asyncio.create_task(self._send(), context=contextvars.Context())
 
-    def after_stored(self, action: Callable[[], object]) -> None:
-        """Does this when all that was added is in the ledger."""
-        if self.is_stored:
+    def store_sleep(self) -> None:
+        if self._due < len(self._changes) and self._changes[self._due].is_sleep:
+            self._send_up_to(self._due + 1)
+
+    def before_step(self, action: Callable[[], object]) -> None:
+        """Does this when all that was added is in the ledger, except perhaps one sleep. A replay allows for that."""
+        if self._sender is None and (not self._changes or (len(self._changes) == 1 and self._changes[0].is_sleep)):
             action()
         else:
             self.add(Change({}, action))
@@ -110,6 +112,7 @@ class Outbox:
 
     def discard_undue(self) -> set[str]:
         """Returns the names of the discarded records."""
+        self.store_sleep()
         names: set[str] = set()
         while len(self._changes) > self._due:
             names.update(each["name"] for each in self._changes.pop().fields.get("values", ()))

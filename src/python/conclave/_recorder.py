@@ -83,7 +83,8 @@ class Recorder:
 
         operation.has_end = True
         changes = end.changes | {"values": values}
-        self.outbox.add(Change(changes, stored, writer=end.writer, is_failure=ordered.error is not None))
+        is_failure = ordered.error is not None
+        self.outbox.add(Change(changes, stored, writer=end.writer, is_failure=is_failure, is_sleep=end.is_lone_sleep))
         return ordered
 
     def _record_of(self, operation: Operation, end: End) -> Record:

@@ -30,8 +30,9 @@ _FORMAT_WAIT = 30
 
 class _Journal(Undoing, Protocol):
     cancellation: Cancellation
-    is_replaying: bool
 
+    @property
+    def is_within_loss(self) -> bool: ...
     def diverge(self, what: str, expected: Recorded, instead: Operation | None) -> None: ...
     def withdraw(self, operation: Operation, mark: Mark) -> None: ...
 
@@ -126,7 +127,7 @@ class Undos:
             declared.generation = attempt.generation
         if not isinstance(operation, Step) or operation.has_end or self._closing is not None:
             return
-        if record is None and journal.is_replaying and journal.cancellation.follows_lost_attempt:
+        if record is None and journal.is_within_loss and journal.cancellation.follows_lost_attempt:
             # An undo needs no outcome, but a commit does.
             declared.may_have_acted = not operation.tries.is_once
             if declared.role == "commits":

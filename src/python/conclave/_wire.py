@@ -179,6 +179,7 @@ class Assignment(TypedDict, total=False):
     isDaemon: bool
     needsProgress: bool
     isTimed: bool
+    keepsSlotInShortSleeps: bool
     tick: Json
     submitter: Json
     carried: dict[str, str]

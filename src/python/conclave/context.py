@@ -22,8 +22,9 @@ from ._handler import Handler
 from ._index import IndexValue, WorkflowIndex
 from ._keys import key_id
 from ._losses import warn_once
-from ._operations import Call, Operation, Receive, Reply, Request, Sleep, rejection
+from ._operations import Call, Operation, Receive, Reply, Request, rejection
 from ._output import current_try
+from ._sleep import Sleep
 from ._step import Step
 from ._stored_errors import cut
 from ._submitter import Submitter, submitter_in

@@ -19,9 +19,10 @@ from ._fake_cancellation import Cancellation
 from ._fake_order import TIMED_OUT, Order
 from ._fake_undos import FakeUndos
 from ._marked import json_of
-from ._operations import Call, Operation, Receive, Reply, Request, Sleep
+from ._operations import Call, Operation, Receive, Reply, Request
 from ._output import Try, current_try
 from ._redacted import guarded
+from ._sleep import Sleep
 from ._step import Step
 from ._stored_errors import reported_error, restored_error, stored_error
 from ._submitter import Submitter
