@@ -68,6 +68,20 @@ export const python: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'in Python, an unsealed reply answers a sealed request',
+    file: source('_sealing'),
+    find: 'if exchange is not None or is_key_refusal(received.headers):',
+    replace: 'if is_key_refusal(received.headers):',
+    tests: test('sealing', 'test_a_client_with_keys_believes_no_other_reply_and_never_falls_back'),
+  },
+  {
+    breaks: 'in Python, a worker with keys takes unsealed messages',
+    file: source('_sealing'),
+    find: ' if self._keys.admits_unsealed else None',
+    replace: '',
+    tests: test('sealing', 'test_a_receiver_answers_with_the_key_of_the_request_or_refuses'),
+  },
+  {
     breaks: 'in Python, a suspension stores the index of a finally block',
     file: source('_runner'),
     find: 'if not self._journal.is_ending:',

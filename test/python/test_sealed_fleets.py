@@ -131,13 +131,9 @@ def test_without_the_key_a_call_fails_and_a_worker_waits_until_the_leader_has_it
         fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, encryption_keys=[OLD, NEW]))
         run = fleet.submit(waits)
         for keys in (None, NEW):
-            with (
-                conclave.blocking.connect(cluster.url, timeout=0, encryption_keys=keys) as stranger,
-                pytest.raises(conclave.ConclaveError) as refusal,
-            ):
-                # A busy leader may miss the one try.
-                until(lambda stranger=stranger: unless_timed_out(lambda: stranger.submit(waits)))
-            assert refusal.value.code == "NO_KEY"
+            with conclave.blocking.connect(cluster.url, timeout=PATIENCE, encryption_keys=keys) as stranger:
+                stranger._twin._api._timeout = 0
+                until(lambda stranger=stranger: code_of(stranger.submit, waits) == "NO_KEY")
         caplog.clear()
         cluster.enter_context(cluster.worker(app, encryption_keys=[NEW, OLD]))
         until(lambda: "accepts only" in caplog.text)
@@ -150,9 +146,7 @@ def test_without_the_key_a_call_fails_and_a_worker_waits_until_the_leader_has_it
         assert result(run) == "done"
 
 
-def unless_timed_out(call):
-    try:
-        return call()
-    except conclave.ConclaveError as error:
-        if error.code != "TIMEOUT":
-            raise
+def code_of(call, *arguments):
+    with pytest.raises(conclave.ConclaveError) as refusal:
+        call(*arguments)
+    return refusal.value.code

@@ -329,26 +329,29 @@ class Connection:
                 raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
             self.search.observe(subject, None)
             raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
-        message = self._opened(subject, exchange, Content(received.data, received.headers or {}))
-        if not self.seen.admit(message.headers):
-            raise ConclaveError("TIMEOUT", f"only a deposed leader has answered on {subject}")
-        reply: Json = json.loads(message.data)
-        if isinstance(reply.get("code"), str) and "message" in reply:
-            raise _Lasting(reply["code"], reply["message"]) if reply.get("isLasting") else refusal_in(reply, self.fleet)
-        return reply
-
-    def _opened(self, subject: str, exchange: Exchange | None, received: Content) -> Content:
         try:
-            reply = self._sealing.open_reply(exchange, received)
+            reply = self._reply_in(subject, exchange, Content(received.data, received.headers or {}))
         except ConclaveError as error:
-            self.search.observe(subject, received.headers if error.code == "NO_KEY" else None)
             # A worker, and a wait for a result, retry without an end.
             if error.code == "NO_KEY" and not self._has_warned_of_keys:
                 self._has_warned_of_keys = True
                 log.warning("%s", error)
             raise
         self._has_warned_of_keys = False
-        self.search.observe(subject, reply.headers)
+        return reply
+
+    def _reply_in(self, subject: str, exchange: Exchange | None, received: Content) -> Json:
+        try:
+            message = self._sealing.open_reply(exchange, received)
+        except ConclaveError as error:
+            self.search.observe(subject, received.headers if error.code == "NO_KEY" else None)
+            raise
+        self.search.observe(subject, message.headers)
+        if not self.seen.admit(message.headers):
+            raise ConclaveError("TIMEOUT", f"only a deposed leader has answered on {subject}")
+        reply: Json = json.loads(message.data)
+        if isinstance(reply.get("code"), str) and "message" in reply:
+            raise _Lasting(reply["code"], reply["message"]) if reply.get("isLasting") else refusal_in(reply, self.fleet)
         return reply
 
 
