@@ -116,6 +116,13 @@ async def forward(ctx: conclave.Context, order: Order) -> None:
     await ctx.send("notify", conclave.named(fulfil, f"order-{order.id}", or_start=order), Paid(amount=12))
 
 
+# Example: Context.send_many
+@app.workflow()
+async def waive(ctx: conclave.Context, site: str) -> int:
+    sent = await ctx.send_many("waive", fulfil, Paid(amount=0), where={"site": site})
+    return sent.count
+
+
 # Example: Context.request
 @app.workflow()
 async def pay(ctx: conclave.Context, till_id: str) -> int:

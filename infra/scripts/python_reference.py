@@ -22,7 +22,8 @@ CONTENTS = {
         client.connect blocking.connect client.Fleet client.Run client.Recipient client.Actor _connection.ConnectOptions
         tasks.TaskType tasks.TaskOptions tasks.BackoffOptions tasks.DaemonOptions schedules.ScheduleOptions
         _task_filter.RecipientFilter _task_filter.CountFilter _task_filter.TaskFilter _task_filter.TaskList
-        _task_filter.TaskCount _task_filter.SentMany _task_filter.Unreached _reader.Piece _typed.typed tasks.Duration
+        _task_filter.TaskCount _bulk_send.SendManyOptions _bulk_send.SentMany _bulk_send.Unreached
+        _reader.Piece _typed.typed tasks.Duration
         _carried.Carried _carried.CarriedSource
         """,
     ),
@@ -38,7 +39,7 @@ CONTENTS = {
         """
         context.Context context.step_key tasks.named context.Accepted context.ActorCalls context.StepOptions
         context.EffectOptions context.ChildOptions _declaration.Undo _declaration.UndoOption _index.IndexValue
-        schedules.Tick _submitter.Submitter
+        context.SendManyStepOptions schedules.Tick _submitter.Submitter
         """,
     ),
     "votes": (

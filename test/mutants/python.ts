@@ -82,6 +82,13 @@ export const python: readonly Mutant[] = [
     tests: test('sealing', 'test_a_receiver_answers_with_the_key_of_the_request_or_refuses'),
   },
   {
+    breaks: 'in Python, a bulk send begins again after the leader has forgotten it',
+    file: source('_send_many_step'),
+    find: 'request["continues"] = True',
+    replace: 'pass',
+    tests: test('index', 'test_a_workflow_sends_to_many_once_in_one_step'),
+  },
+  {
     breaks: 'in Python, a suspension stores the index of a finally block',
     file: source('_runner'),
     find: 'if not self._journal.is_ending:',

@@ -8,11 +8,15 @@ from datetime import UTC, datetime
 
 import pytest
 from pydantic import BaseModel
-from support import PATIENCE, guide_samples, result, until, until_status
+from support import PATIENCE, ask_leader, guide_samples, result, until, until_status
 
 import conclave
+from conclave import _send_many_step, _tries
+from conclave._agent import Agent
 from conclave.testing import FakeContext, WouldWait
 
+#: At most two messages of this size fit into a batch.
+LARGE = "x" * 200_000
 DUE = datetime(2030, 1, 1, tzinfo=UTC)
 DUE_MS = round(DUE.timestamp() * 1000)
 
@@ -110,10 +114,86 @@ def test_a_client_filters_counts_and_sends(app, serve, fleet, monkeypatch):
 
 def test_a_bulk_send_continues_through_its_batches(fleet):
     runs = [fleet.submit("batched-send") for _ in range(5)]
-    # At most two messages of this size fit into a batch.
-    assert fleet.send_many("batched-send", "x" * 200_000) == conclave.SentMany(5, [], 0)
+    assert fleet.send_many("batched-send", LARGE) == conclave.SentMany(5, [], 0)
     for run in runs:
         run.cancel()
+
+
+@pytest.fixture
+def batches(monkeypatch):
+    """The requests of the workflows' bulk sends. The batch after the first meets what is in `troubles`, in turn."""
+    requests, troubles, ask = [], [], Agent.ask_as_client
+
+    async def noting(self, operation, request):
+        requests.append(request)
+        if len(requests) > 1 and troubles:
+            code = troubles.pop(0)
+            await asyncio.Future() if code == "hang" else None
+            raise conclave.ConclaveError(code, "trouble")
+        return await ask(self, operation, request)
+
+    monkeypatch.setattr(Agent, "ask_as_client", noting)
+    monkeypatch.setattr(_send_many_step, "_OUTAGE_BACKOFF_MS", 1)
+    monkeypatch.setattr(_tries, "_PATIENT_MS", 0)
+    monkeypatch.setattr(_tries, "_PATIENT_TRIES", 1)
+    return requests, troubles
+
+
+@pytest.fixture
+def readers(fleet, request):
+    """Their type, and a function that gives the number of messages of each."""
+    type = f"reader-{abs(hash(request.node.name))}"
+    runs = [fleet.submit(type) for _ in range(3)]
+    yield type, lambda: [len(ask_leader(fleet, "workflow", id=run.id, preview=0)["messages"]) for run in runs]
+    for run in runs:
+        run.cancel()
+
+
+@pytest.mark.parametrize("trouble", ["outage", "crash", "crash for days"])
+def test_a_workflow_sends_to_many_once_in_one_step(app, cluster, fleet, batches, readers, monkeypatch, trouble):
+    (requests, troubles), (type, unread) = batches, readers
+    troubles += ["NO_LEADER", "LIMIT_REACHED", "TIMEOUT"] if trouble == "outage" else ["hang"]
+
+    @app.workflow(f"to-{type}")
+    async def publish(ctx) -> conclave.SentMany:
+        sent = await ctx.send_many("publish", type, LARGE)
+        await ctx.sleep("replay", 0.101)
+        return sent
+
+    with cluster.worker(app):
+        run = fleet.submit(publish)
+        until(lambda: not troubles)
+    if trouble == "crash for days":
+        monkeypatch.setattr(_send_many_step, "_PROGRESS_KEPT_MS", 0)
+    with cluster.worker(app):
+        assert result(run) == conclave.SentMany(3, [], 0)
+    assert unread() == [1, 1, 1]
+    assert ("continues" in requests[2]) == (trouble == "crash for days")
+
+
+def test_a_bulk_send_that_is_refused_midway_is_undone(app, serve, fleet, batches, readers):
+    (requests, troubles), (type, unread), undone = batches, readers, []
+    troubles.append("INVALID")
+
+    @app.workflow()
+    async def recalled(ctx):
+        await ctx.send_many("publish", type, LARGE, undo=lambda undo: undone.append(undo.result))
+        await ctx.commit()
+
+    serve()
+    error = until_status(fleet.submit(recalled), "failed")["error"]
+    assert "were sent the message, then a batch failed" in error["message"]
+    assert (undone, len(requests), unread()[0]) == ([None], 2, 1)
+
+
+def test_the_fake_records_a_bulk_send(app):
+    @app.workflow()
+    async def publish(ctx) -> int:
+        return (await ctx.send_many("news", "reader", {"text": "hello"}, name="ada", limit=5, undo=False)).count
+
+    assert asyncio.run((fake := FakeContext(publish)).run()) == 0
+    assert fake.sent == {"news": {"to": {"type": "reader", "name": "ada", "limit": 5}, "message": {"text": "hello"}}}
+    assert asyncio.run(FakeContext(publish, results={"news": conclave.SentMany(4, [], 0)}).run()) == 4
 
 
 def test_the_values_of_another_version_are_unindexed(app, cluster, fleet):

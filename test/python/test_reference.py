@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import api
 import python_reference
-from support import PATIENCE, ROOT, Cluster, result
+from support import PATIENCE, ROOT, Cluster, result, until_status
 
 import conclave
 from conclave.pytest_plugin import LocalFleet
@@ -61,6 +61,8 @@ def test_the_examples_work(tmp_path, monkeypatch):
         ]:
             assert result(fleet.submit(handler, payload)) == expected
         assert result(fleet.find(api.fulfil, "order-5")) == "shelf 5"
+        until_status(fleet.submit(api.fulfil, api.Order(id=6, site="east")), "suspended")
+        assert result(fleet.submit(api.waive, "east")) == 1
         assert result(fleet.run(result(fleet.submit(api.sign_up, "Cas")))) == "Hello, Cas"
         for name, example in vars(api).items():
             if name.startswith("use_"):

@@ -2,11 +2,12 @@
 
 from . import blocking
 from ._around import Work
+from ._bulk_send import SentMany
 from ._declaration import Undo
 from ._failure import FailedTask
 from ._reader import Piece
 from ._submitter import Submitter
-from ._task_filter import SentMany, TaskCount, TaskList
+from ._task_filter import TaskCount, TaskList
 from ._typed import typed
 from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect

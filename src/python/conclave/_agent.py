@@ -179,6 +179,10 @@ class Agent:
     async def ask_leader(self, request: Json, headers: dict[str, str] | None = None) -> Json:
         return await self._on_network(self._ask("report", encode(request), headers))
 
+    async def ask_as_client(self, operation: str, request: Json) -> Json:
+        """One try."""
+        return await self._on_network(self._connection.request(f"{self._prefix}.api.{operation}", encode(request)))
+
     async def _report(self, reports: bytes) -> Json:
         try:
             return await self._on_network(self._ask("report", self._reports_message(reports)))

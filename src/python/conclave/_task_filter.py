@@ -1,6 +1,7 @@
-"""The filter of tasks, and what lists, counts and bulk sends return."""
+"""The filter of tasks, and what lists and counts return."""
 
-from collections.abc import Mapping, Sequence
+import contextlib
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, TypedDict
@@ -100,39 +101,10 @@ class TaskCount:
     groups: list[tuple[Any, int]]
 
 
-@dataclass(frozen=True)
-class Unreached:
-    """Matching tasks that could not take a message. A repeat of the call does not try them again."""
-
-    #: The tasks have failed, or their mailboxes are full.
-    reason: Literal["failed", "mailboxFull"]
-    #: The number of these tasks.
-    count: int
-    #: The id of the first.
-    example: str
-
-
-@dataclass(frozen=True)
-class SentMany:
-    """The result of `send_many`."""
-
-    #: The number of tasks that have been sent the message, over all calls with the idempotency key.
-    count: int
-    #: The matching tasks that could not take the message, by reason.
-    unreached: list[Unreached]
-    #: With `where`, the number of tasks that match the rest of the filter, but are left out as unindexed.
-    unindexed: int
-
-
-def sent_many_in(reply: Json) -> SentMany:
-    unreached = [Unreached(each["reason"], each["count"], each["example"]) for each in reply["unreached"]]
-    return SentMany(reply["count"], unreached, reply.get("unindexed", 0))
-
-
 def filter_fields(filter: Mapping[str, object], kind: type) -> Json:
     """`kind` is the class of the filter. Raises `INVALID`; the leader checks the values."""
     for key in filter.keys() - kind.__annotations__.keys():
-        raise invalid(key, f"is not a filter of this call; those are {', '.join(kind.__annotations__)}")
+        raise invalid(key, f"is not an option of this call; those are {', '.join(kind.__annotations__)}")
     return {to_camel(key): _on_wire(value, key) for key, value in filter.items() if value is not None}
 
 
@@ -148,10 +120,14 @@ def _on_wire(value: object, field: str) -> Any:
     return round(value.timestamp() * 1000)
 
 
-def upgrade_error_for(error: ConclaveError) -> ConclaveError | None:
-    """A leader of the previous release says only in words that a field is unknown."""
-    for each in error.fields:
-        if each.get("field") in _NEWER_FIELDS and each.get("message", "").startswith("is unknown"):
-            what = f"{each['field']} is not supported by the leader, which runs an older release"
-            return ConclaveError("CONFLICT", f"{what}: upgrade the electable agents")
-    return None
+@contextlib.contextmanager
+def asking_for_upgrade() -> Iterator[None]:
+    """Surrounds a request. A leader of the previous release says only in words that a field is unknown."""
+    try:
+        yield
+    except ConclaveError as error:
+        for each in error.fields:
+            if each.get("field") in _NEWER_FIELDS and each.get("message", "").startswith("is unknown"):
+                what = f"{each['field']} is not supported by the leader, which runs an older release"
+                raise ConclaveError("CONFLICT", f"{what}: upgrade the electable agents") from error
+        raise

@@ -218,6 +218,7 @@ class Changes(TypedDict, total=False):
     starts: list[Json]
     sends: list[Json]
     cancel: list[str]
+    sentMany: list[str]
     successor: Json
     shown: int
     note: str

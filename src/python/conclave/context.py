@@ -15,6 +15,7 @@ from typing import Any, Protocol, TypedDict, Unpack, overload
 from ._annotations import name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
+from ._bulk_send import SendManyOptions, SentMany, bulk_send_fields
 from ._carried import carried_in
 from ._declaration import Declaration, UndoOption, declaration_of
 from ._effects import Send, Start
@@ -24,6 +25,7 @@ from ._keys import key_id
 from ._losses import warn_once
 from ._operations import Call, Operation, Receive, Reply, Request, rejection
 from ._output import current_try
+from ._send_many_step import SendMany
 from ._sleep import Sleep
 from ._step import Step
 from ._stored_errors import cut
@@ -80,6 +82,10 @@ class EffectOptions[T](TypedDict, total=False):
 
 class ChildOptions[T](TaskOptions, EffectOptions[T], total=False):
     """The options of a task that a workflow calls or starts."""
+
+
+class SendManyStepOptions(SendManyOptions, EffectOptions[SentMany], total=False):
+    """The options of `send_many` in a workflow."""
 
 
 def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries:
@@ -532,8 +538,7 @@ class Context:
         return await self._perform_effect(Start(_checked_name(name), task), _effect_options_in(options))
 
     def _task_of(self, type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
-        own = {key: value for key, value in options.items() if key not in _EFFECT_OPTIONS}
-        task = {"type": type.name} | task_fields(type, payload, own)
+        task = {"type": type.name} | task_fields(type, payload, _own_options_in(options))
         if type.name == self._handler.name and self._handler.version > 1:
             task["minVersion"] = max(type.version, self._handler.version)
         return task
@@ -547,6 +552,19 @@ class Context:
         `ALREADY_ENDED`.
         """
         await self._perform_effect(Send(_checked_name(name), _outgoing(to, message)), options)
+
+    @must_be_awaited
+    async def send_many(
+        self, name: str, type: TaskType[Any, Any] | str, message: object, /, **options: Unpack[SendManyStepOptions]
+    ) -> SentMany:
+        """
+        Like `Fleet.send_many`, as one step with one journal entry. It needs no key: after a crash, it continues where
+        it was. The worker needs the NATS permission of a cancellation.
+        """
+        request = bulk_send_fields(type_of(type), message, _own_options_in(options))
+        step = SendMany(_checked_name(name), self._handler, request, self._host.time)
+        result: SentMany = await self._perform_effect(step, _effect_options_in(options))
+        return result
 
     @overload
     async def request[Returned](
@@ -705,6 +723,10 @@ async def _nothing() -> None:
 
 def _effect_options_in(options: Mapping[str, object]) -> Mapping[str, object]:
     return {key: options[key] for key in options.keys() & _EFFECT_OPTIONS}
+
+
+def _own_options_in(options: Mapping[str, object]) -> Mapping[str, object]:
+    return {key: value for key, value in options.items() if key not in _EFFECT_OPTIONS}
 
 
 def _outgoing(to: object, message: object) -> Json:

@@ -12,6 +12,7 @@ from typing import Any, NoReturn
 
 from . import _loop
 from ._ask import Ask
+from ._bulk_send import SentMany
 from ._carried import Carried, carried_field
 from ._classify import classify
 from ._effects import Send, Start
@@ -22,6 +23,7 @@ from ._marked import json_of
 from ._operations import Call, Operation, Receive, Reply, Request
 from ._output import Try, current_try
 from ._redacted import guarded
+from ._send_many_step import SendMany
 from ._sleep import Sleep
 from ._step import Step
 from ._stored_errors import reported_error, restored_error, stored_error
@@ -118,7 +120,8 @@ class FakeContext[P, R]:
         self.saves: dict[str, Any] = {}
         #: The `type` and `payload` of each `start`, by the name of the operation.
         self.started: dict[str, Json] = {}
-        #: The `to` and `message` of each `send`, by the name of the operation.
+        #: The `to` and `message` of each `send` and `send_many`, by the name of the operation. For a `send_many`, `to`
+        #: has its filter and options, and its result counts no task unless `results` has one.
         self.sent: dict[str, Json] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
@@ -265,6 +268,10 @@ class FakeContext[P, R]:
     async def _outcome(self, operation: Operation) -> Any:
         name = operation.name
         await asyncio.sleep(0)
+        if isinstance(operation, SendMany):
+            self._results.setdefault(name, SentMany(0, [], 0))
+            to = {key: value for key, value in operation.request.items() if key not in ("sendMany", "message")}
+            self.sent[name] = {"to": to, "message": json_of(operation.request["message"])}
         match operation:
             case Step():
                 return self._result_of(operation, await self._order.work(self._step(operation)))
