@@ -91,8 +91,8 @@ export const python: readonly Mutant[] = [
   {
     breaks: 'in Python, a suspension stores the index of a finally block',
     file: source('_runner'),
-    find: 'if not self._journal.is_ending:',
-    replace: 'if True:',
+    find: 'if not self._journal.is_ending:\n            self._journal.recorder',
+    replace: 'if True:\n            self._journal.recorder',
     tests: test('index', 'test_the_index_follows_the_handler_through_steps_waits_and_replays'),
   },
 ];
