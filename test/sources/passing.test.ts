@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { PASSED_RECIPIENTS_MAX } from '../../src/domain/base/source.ts';
+import { refusalOfRouted } from '../../src/domain/sources/commits.ts';
 import { withoutPassed } from '../../src/domain/sources/passed-recipients.ts';
 import { defineWorkflow } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
@@ -91,6 +92,13 @@ test('a message that also has an item for another recipient stalls the source un
   site.publish([1_001], 'bad+good');
   await site.pass(20_000);
   expect(await site.view()).toMatchObject({ state: 'waiting', position: FULL + 1, heldBy: site.id });
+  // It also waits for a passed recipient that has room.
+  const passed = [{ ...site.source().passed[0], key: 'meter good' }];
+  const state = { ...site.state, sources: new Map([['readings', { ...site.source(), passed }]]) };
+  const sends = [{ to: { type: 'meter', name: 'good' }, start: null }];
+  expect(refusalOfRouted({ state }, 'readings', { source: {} }, sends, true)?.problem.code).toBe(
+    'LIMIT_REACHED',
+  );
   await site.repair();
   await site.reaches(FULL + 2);
   await site.pass(2_000);

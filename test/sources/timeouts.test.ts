@@ -258,8 +258,8 @@ test("a new version inherits the former one's types until it has caught up", asy
   const { agent, at, beat, fleet, read, seen, source } = site;
   await agent.leave();
   await at(100);
-  // They fill the first commit of the new version.
-  site.publish(range(1, 200), 'other');
+  // They fill the first commits of the new version.
+  site.publish(range(1, 2_000), 'other');
   await at(120);
   beat();
   await at(240);
