@@ -21,7 +21,7 @@ const ACTORS = Math.ceil(SCALE * 500_000);
 const MODELS = 5;
 const [PAGE_MS_MAX, TURN_MS_MAX] = [50, 100];
 const UNDER_WAY = 500;
-const ROUNDS = 5;
+const ROUNDS = 15;
 
 const charger = defineActor('charger', {
   state: () => ({ site: '', model: '', firmware: 0, pings: 0 }),
