@@ -34,7 +34,7 @@ const saidInWords = new Set([
   'kinds',
 ]);
 /** Operations that select tasks by ids or by a filter. */
-const choosing = new Set(['cancelTasks', 'retryTasks', 'deleteTasks']);
+const choosing = new Set(['cancelTasks', 'retryTasks', 'deleteTasks', 'sendToTasks']);
 
 /** `segments` holds the path parameters as they appear in the URL. */
 export function verdictOf(
@@ -84,7 +84,11 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   if (names.includes('archived') && names.includes('sort')) return 'open';
   // The same holds for what a count needs and excludes. And only a fleet knows which fields its types index.
   const excluded = ['search', 'error', 'sort', 'archived'].some((name) => names.includes(name));
-  if (names.includes('by') || names.includes('where') || (names.includes('count') && excluded)) return 'open';
+  if (
+    ['by', 'where', 'unindexed'].some((name) => names.includes(name)) ||
+    (names.includes('count') && excluded)
+  )
+    return 'open';
   // Likewise, only its description says that `task_type` must equal `type`.
   if (names.includes('task_type') && names.includes('type')) return 'open';
   return all.includes('open') ? 'open' : 'valid';
