@@ -266,12 +266,13 @@ export function chunkOf(number: number): number {
   return Math.floor(number / CHUNK_BITS);
 }
 
+/** A bitwise operator keeps the lowest bits of any safe integer, and is far cheaper than `%` on one that is held as a float. */
 function wordOf(number: number): number {
-  return (number % CHUNK_BITS) >>> 5;
+  return (number & (CHUNK_BITS - 1)) >>> 5;
 }
 
 function maskOf(number: number): number {
-  return 1 << (number % WORD_BITS);
+  return 1 << (number & (WORD_BITS - 1));
 }
 
 function lowestIn(word: number): number {

@@ -73,12 +73,20 @@ export class ColumnDecoder {
       for (let i = 0; i < length; i += 1) numbers[i] = floatAt(data, from + i * width);
       return numbers;
     }
-    numbers.fill(floatAt(data, at + 5), 0, length);
-    for (let byte = 0, scale = 1; byte < width; byte += 1, scale *= 256, from += length)
-      for (let i = 0; i < length; i += 1)
-        numbers[i] = (numbers[i] as number) + (data[from + i] as number) * scale;
+    const least = floatAt(data, at + 5);
+    if (width === 0) return numbers.fill(least, 0, length);
+    for (let i = 0; i < length; i += 1) numbers[i] = least + (data[from + i] as number);
+    for (let byte = 1, scale = 256; byte < width; byte += 1, scale *= 256) {
+      from += length;
+      for (let i = 0; i < length; i += 1) numbers[i] = (numbers[i] as number) + (data[from + i] as number) * scale;
+    }
     return numbers;
   }
+}
+
+/** The number of a list in which all are the same whole number. Otherwise null. */
+export function constantAt(data: Uint8Array, at: number): number | null {
+  return data[at + 4] === 0 ? floatAt(data, at + 5) : null;
 }
 
 /** One number of a list. */

@@ -10,7 +10,7 @@ import { isInStates, listOf, taskFilterNames, type TaskFilterName } from '../../
 import { textContains } from '../../../domain/tasks/text-search.ts';
 import { holds, type WhereCondition } from '../../../domain/tasks/where.ts';
 import { leadIn } from '../../../domain/workflows/runs.ts';
-import { columnAt, ColumnDecoder } from '../../../lib/number-columns.ts';
+import { columnAt, ColumnDecoder, constantAt } from '../../../lib/number-columns.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
 import {
   constantValues,
@@ -51,7 +51,9 @@ type Outline = Pick<
 >;
 
 /** In a mask. A row that is `UNSURE` matches if its payload has the text of the search. */
-export const [OUT, IN, UNSURE] = [0, 1, 2];
+export const OUT = 0;
+const IN = 1;
+export const UNSURE = 2;
 
 /** The rows of one block, while they are tested. */
 interface Rows {
@@ -237,7 +239,7 @@ function keepLabelled({ columns, count, mask }: Rows, found: ArrayLike<number>):
   for (let i = 0, at = 0; i < count; i += 1) {
     let has = 0;
     for (const end = at + (counts[i] as number); at < end; at += 1)
-      has |= found[labels[at] as number] as number;
+      has |= found[(labels[at] as number) | 0] as number;
     if (has === 0) mask[i] = OUT;
   }
 }
@@ -292,7 +294,15 @@ function indexed(condition: WhereCondition): Narrowing {
     const { data } = columns;
     const at = columns.fieldAt(condition.field);
     if (at === null) return false;
-    const [kinds, values] = [first.decode(data, at), second.decode(data, columnAt(data, 1, at))];
+    const values = second.decode(data, columnAt(data, 1, at));
+    // Usually every row has a text, which needs no branch for each row.
+    if (constantAt(data, at) === valueKinds.text) {
+      const found = texts.among(data, columns.at('textLength'));
+      if (found !== null)
+        for (let i = 0; i < count; i += 1) mask[i] = (mask[i] as number) & (found[(values[i] as number) | 0] as number);
+      return found !== null;
+    }
+    const kinds = first.decode(data, at);
     let found: Uint8Array | null | undefined;
     for (let i = 0; i < count; i += 1) {
       if (mask[i] === OUT) continue;
