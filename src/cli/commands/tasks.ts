@@ -160,7 +160,7 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
     const summary =
       page.archivedRuns === undefined
         ? `${shown}; all tasks: ${countsOf(page.byStatus)}`
-        : `${shown}; in memory: ${countsOf(page.byStatus)}; in the archive${archived === true ? '' : ' (--archived)'}: ${page.archivedRuns}`;
+        : `${shown}; not archived: ${countsOf(page.byStatus)}; in the archive${archived === true ? '' : ' (--archived)'}: ${page.archivedRuns}`;
     const table = pageOf(
       titles,
       page.tasks.map((task) =>

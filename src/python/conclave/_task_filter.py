@@ -74,7 +74,7 @@ class CountFilter(RecipientFilter, total=False):
 class TaskFilter(CountFilter, total=False):
     """A filter together with the options of a list."""
 
-    #: Lists the archive instead of the tasks in memory.
+    #: Lists the archive instead of the other tasks.
     archived: bool
     #: The order of the list. The default is `"oldest"`.
     order: Literal["oldest", "newest"]

@@ -55,7 +55,7 @@ export interface TaskFilter extends TaskChoice, PageFilter {
    */
   readonly sort?: 'name' | 'state' | 'entered' | undefined;
   /**
-   * Lists the ended runs that have moved to the archive, in the order in which they did, instead of the tasks in memory. `total` is then
+   * Lists the ended runs that have moved to the archive, in the order in which they did, instead of the other tasks. `total` is then
    * null, and a page may be short or empty: go on until `next` is null. It cannot be combined with `sort`.
    */
   readonly archived?: boolean | undefined;

@@ -123,7 +123,7 @@ export function BulkBar({ rows, total, unindexed, ticks, onTick }: Props) {
 /** A bulk change knows no order, so it would also reach the tasks that a sorted list leaves out. */
 function whyNotAll({ isAll }: Ticks): string | null {
   if (isAll && isArchive(route.value.filter))
-    return 'A filter would also select tasks in memory: select archived runs individually';
+    return 'A filter would also select other tasks: select archived runs individually';
   const { sort, state } = route.value.filter;
   const isPartial = sort === 'name' || (sort !== undefined && state === undefined);
   return isAll && isPartial ? 'A sorted list leaves out plain tasks: sort by age to select all' : null;

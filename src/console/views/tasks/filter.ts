@@ -117,7 +117,7 @@ export function chipsOf(
   const sum = (statuses: readonly Status[]): number => sumOf(statuses, (status) => byStatus[status] ?? 0);
   const counts: readonly (readonly [string, string, number])[] = [
     ['open', 'Open', sum(taskStatuses.filter((status) => !ended.includes(status)))],
-    ['all', archivedRuns === 0 ? 'All' : 'In memory', sum(taskStatuses)],
+    ['all', archivedRuns === 0 ? 'All' : 'Not archived', sum(taskStatuses)],
     ['archived', 'Archived', archivedRuns],
     ...taskStatuses.map((status) => [status, capitalised(status.replace('_', ' ')), sum([status])] as const),
   ];

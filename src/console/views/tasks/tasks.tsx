@@ -135,7 +135,7 @@ function NoTasks({ hasArchive }: { readonly hasArchive: boolean }) {
     <div class="remark">
       <p>
         {mayBeArchived
-          ? 'No matching tasks in memory. The archive may have some.'
+          ? 'No matching tasks. The archive may have some.'
           : isNarrow(filter) || filter['sort'] !== undefined || statusOf(filter) !== 'open'
             ? 'No matching tasks.'
             : 'No tasks are waiting or running.'}

@@ -17,6 +17,7 @@ import {
 } from '../../../wire/views/repeated-errors.ts';
 import { bulkLines, bulkText, isBulkKind, type BulkLine } from '../events/bulk-lines.ts';
 import { lineOf, namesIn } from '../events/event-lines.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
 
 export type StoryView = OverviewView['news'][number];
 
@@ -84,8 +85,8 @@ export class News {
   }
 
   /** In a quiet fleet, the story of a failure would keep a deleted task's name and error for ever. */
-  #forgetGoneTasks({ tasks }: FleetState): void {
-    const isGone = ({ about }: LineView): boolean => about?.kind === 'task' && !tasks.has(about.id as TaskId);
+  #forgetGoneTasks(state: FleetState): void {
+    const isGone = ({ about }: LineView): boolean => about?.kind === 'task' && !isCold(state, about.id) && !state.tasks.has(about.id as TaskId);
     this.#stories = this.#stories.filter(({ steps }) => !steps.some(isGone));
   }
 
