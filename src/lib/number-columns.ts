@@ -78,7 +78,8 @@ export class ColumnDecoder {
     for (let i = 0; i < length; i += 1) numbers[i] = least + (data[from + i] as number);
     for (let byte = 1, scale = 256; byte < width; byte += 1, scale *= 256) {
       from += length;
-      for (let i = 0; i < length; i += 1) numbers[i] = (numbers[i] as number) + (data[from + i] as number) * scale;
+      for (let i = 0; i < length; i += 1)
+        numbers[i] = (numbers[i] as number) + (data[from + i] as number) * scale;
     }
     return numbers;
   }

@@ -132,8 +132,7 @@ export const taskSorts = ['name', 'state', 'entered'] as const;
 export const TASK_CURSOR_MAX = 2_200;
 export const SORT_HELP =
   'list only runs (tasks with a name or saved state), sorted by name (only those that have one), state, or when they entered it';
-export const ARCHIVED_HELP =
-  'list the ended runs that have moved to the archive, instead of the other tasks';
+export const ARCHIVED_HELP = 'list the ended runs that have moved to the archive, instead of the other tasks';
 
 const taskFilters: Rows = {
   type: {

@@ -299,7 +299,8 @@ function indexed(condition: WhereCondition): Narrowing {
     if (constantAt(data, at) === valueKinds.text) {
       const found = texts.among(data, columns.at('textLength'));
       if (found !== null)
-        for (let i = 0; i < count; i += 1) mask[i] = (mask[i] as number) & (found[(values[i] as number) | 0] as number);
+        for (let i = 0; i < count; i += 1)
+          mask[i] = (mask[i] as number) & (found[(values[i] as number) | 0] as number);
       return found !== null;
     }
     const kinds = first.decode(data, at);

@@ -86,7 +86,8 @@ export class News {
 
   /** In a quiet fleet, the story of a failure would keep a deleted task's name and error for ever. */
   #forgetGoneTasks(state: FleetState): void {
-    const isGone = ({ about }: LineView): boolean => about?.kind === 'task' && !isCold(state, about.id) && !state.tasks.has(about.id as TaskId);
+    const isGone = ({ about }: LineView): boolean =>
+      about?.kind === 'task' && !isCold(state, about.id) && !state.tasks.has(about.id as TaskId);
     this.#stories = this.#stories.filter(({ steps }) => !steps.some(isGone));
   }
 
