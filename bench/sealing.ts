@@ -1,10 +1,18 @@
 /**
  * `make bench-sealing`: the processor time of batches, workflows and calls, with and without an encryption key. Each of the two fleets
  * has its leader, a standby, a worker and a client in this process, and they take turns. The time of nats-server is left out, which
- * makes the share of sealing look larger than it is.
+ * makes the share of sealing look larger than it is. `ROWS` selects the loads by the start of their names.
  */
 import { randomBytes } from 'node:crypto';
-import { connectFleet, defineActor, defineTask, defineWorkflow, joinFleet, startPrivateServer, type Fleet } from 'conclave';
+import {
+  connectFleet,
+  defineActor,
+  defineTask,
+  defineWorkflow,
+  joinFleet,
+  startPrivateServer,
+  type Fleet,
+} from 'conclave';
 
 const ROUNDS = Number(process.env['ROUNDS'] || 7);
 const WARM_ROUNDS = 3;
@@ -49,9 +57,18 @@ const loads: Readonly<Record<string, Load>> = {
       }
     },
   },
-  'workflows of five steps': { count: 500, run: inLanes(AT_ONCE, async (fleet, i) => (await fleet.submit(flow, i)).result()) },
-  'calls, 100 at once': { count: 1_000, run: inLanes(AT_ONCE, (fleet, i) => fleet.actor(counter, `c${i}`).call('add', 1)) },
-  'calls, one at a time': { count: 100, run: inLanes(1, (fleet) => fleet.actor(counter, 'c0').call('add', 1)) },
+  'workflows of five steps': {
+    count: 500,
+    run: inLanes(AT_ONCE, async (fleet, i) => (await fleet.submit(flow, i)).result()),
+  },
+  'calls, 100 at once': {
+    count: 1_000,
+    run: inLanes(AT_ONCE, (fleet, i) => fleet.actor(counter, `c${i}`).call('add', 1)),
+  },
+  'calls, one at a time': {
+    count: 100,
+    run: inLanes(1, (fleet) => fleet.actor(counter, 'c0').call('add', 1)),
+  },
 };
 
 const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'] });
@@ -75,10 +92,16 @@ async function microsOf(fleet: Fleet, { count, run }: Load): Promise<number> {
   return (user + system) / count;
 }
 
-const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN;
+const median = (numbers: readonly number[]): number =>
+  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN;
 
-for (const [name, load] of Object.entries(loads).filter(([each]) => each.startsWith(process.env['ROWS'] ?? ''))) {
-  const times = new Map<Fleet, number[]>([[plain, []], [sealed, []]]);
+for (const [name, load] of Object.entries(loads).filter(([each]) =>
+  each.startsWith(process.env['ROWS'] ?? ''),
+)) {
+  const times = new Map<Fleet, number[]>([
+    [plain, []],
+    [sealed, []],
+  ]);
   for (let round = -WARM_ROUNDS; round < ROUNDS; round += 1)
     for (const fleet of round % 2 === 0 ? [plain, sealed] : [sealed, plain]) {
       const micros = await microsOf(fleet, load);
@@ -86,7 +109,9 @@ for (const [name, load] of Object.entries(loads).filter(([each]) => each.startsW
     }
   const [without = NaN, withKey = NaN] = [...times.values()].map(median);
   const percent = (100 * (withKey / without - 1)).toFixed(1);
-  console.log(`${name}: ${without.toFixed(1)} µs without a key, ${withKey.toFixed(1)} µs with one (${percent} %)`);
+  console.log(
+    `${name}: ${without.toFixed(1)} µs without a key, ${withKey.toFixed(1)} µs with one (${percent} %)`,
+  );
 }
 await server.stop();
 process.exit(0);

@@ -13,6 +13,7 @@ import { NewerFormat } from '../../src/domain/formats/format.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { idOf, keysStored, NEW, OLD } from './support.ts';
 import { skipIdleTime } from '../simulation/support/idle.ts';
+import { eager } from '../archive/support/eager.ts';
 
 const subjects = subjectsOf('default');
 const large = 'x'.repeat(300_000);
@@ -294,6 +295,27 @@ describe('a missing key', () => {
     const again = await join('ada', [NEW, OLD], { tasks });
     expect(await again.fleet.handle(id).result()).toBe(large.length);
     expect(await again.fleet.handle(idle).result()).toEqual([notes.length, 'now']);
+  });
+
+  test('frees no archived name, and leaves the rest of the archive readable', async () => {
+    const { join, pass } = stage(1, { ...eager, snapshotEntries: 5 });
+    const once = ({ fleet }, name: string) => fleet.submit({ type: 'length', name, once: true }).then(({ id }) => id);
+    const ids: Record<string, string> = {};
+    const oldNames = ['a', 'b', 'c', 'd', 'e'];
+    for (const [keys, names] of [[[OLD], oldNames], [[NEW, OLD], ['x', 'y', 'z']]] as const) {
+      const agent = await join('ada', keys);
+      for (const name of names) {
+        await pass(6_000);
+        ids[name] = await once(agent, name);
+      }
+      await pass(6_000);
+      await agent.leave();
+    }
+    const lacking = await join('ada', [NEW]);
+    expect(await once(lacking, 'x')).toBe(ids['x']);
+    await expect(once(lacking, 'a')).rejects.toMatchObject({ isRetryable: true });
+    await lacking.leave();
+    expect(await once(await join('ada', [NEW, OLD]), 'a')).toBe(ids['a']);
   });
 
   test('has its values given up by name, unless a member has it', async () => {

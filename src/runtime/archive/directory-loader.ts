@@ -133,7 +133,14 @@ export class DirectoryLoader {
     else this.directory.add([id, record.hash, rebuildSummary(genesis, data)]);
   }
 
+  /** A record whose encryption key is missing must not keep the others from loading. */
   *#read(record: Reference): Coroutine<Uint8Array | Flaw> {
+    const read = yield* attempt(this.#fetch(record));
+    if (typeof read === 'string' || read instanceof Uint8Array) return read;
+    return read.missingKey === undefined ? available(read) : 'is missing';
+  }
+
+  *#fetch(record: Reference): Coroutine<Uint8Array | Flaw> {
     const { replica, leaderSource, clock } = this.#options;
     // Node reads a busy socket many times before it runs a timer, so the next request waits for those that are due.
     yield (done) => clock.setTimeout(() => done(null), 0);

@@ -28,7 +28,8 @@ export function hear<T>(
     }
     const look = (): void => {
       const admitted = rejections.admit(validator, message);
-      if (admitted !== null) onMessage(admitted, from);
+      // Without keys, all that arrives of a sealed message is its readable copy, which is never believed.
+      if (admitted !== null && !('sealed' in (admitted as object))) onMessage(admitted, from);
     };
     if (rateLimiter === undefined) look();
     else rateLimiter.charge(from, operation, look);
