@@ -55,10 +55,10 @@ export async function connectOptionsOf(
   { isLogLazy = false } = {},
 ): Promise<ConnectOptions & { readonly log: Log }> {
   const { lazyLoggerOf, loggerOf } = await import('./output/logger.ts');
-  const { servers, onlyGivenServers, fleet, timeoutMs, login, sync, settings } = shared;
+  const { servers, onlyGivenServers, fleet, timeoutMs, login, encryption, sync, settings } = shared;
   await checkLogin(shared);
   const log = isLogLazy ? lazyLoggerOf(shared, id) : loggerOf(shared, id);
-  return { servers, onlyGivenServers, fleet, timeoutMs, settings, ...login, ...sync, log };
+  return { servers, onlyGivenServers, fleet, timeoutMs, settings, ...login, ...encryption, ...sync, log };
 }
 
 /** Validates the credentials, adding to each error the source of the bad value. */

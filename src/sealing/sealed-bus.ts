@@ -42,7 +42,7 @@ type Reply = Extract<RequestOutcome, { readonly kind: 'reply' }>;
 
 export class SealedBus extends BusDecorator {
   readonly #options: SealedBusOptions;
-  readonly #sealing: {
+  override readonly sealing: {
     -readonly [Field in keyof BusSealing]: BusSealing[Field];
   };
   readonly #acceptedAt = new Map<string, number>();
@@ -55,17 +55,13 @@ export class SealedBus extends BusDecorator {
     super(inner);
     const { keys, subjects } = options;
     this.#options = options;
-    this.#sealing = {
+    this.sealing = {
       keyIds: keys.ids,
       acceptedAt: this.#acceptedAt,
       unsealed: null,
     };
     this.#ofLeader = leaderSubjectsOf(subjects.fleet);
     this.#ofOneAgent = new RegExp(`^_?conclave\\.${subjects.fleet}\\.(?:inbox|status|backlog|charts)\\.`);
-  }
-
-  override get sealing(): BusSealing {
-    return this.#sealing;
   }
 
   override get payloadBytesMax(): number {
@@ -162,9 +158,9 @@ export class SealedBus extends BusDecorator {
       this.#acceptedAt.set(UNSEALED, clock.now());
       handle(message);
     } else if (this.#isReceiverOf(subject)) {
-      const count = (this.#sealing.unsealed?.count ?? 0) + 1;
+      const count = (this.sealing.unsealed?.count ?? 0) + 1;
       // `{}` reveals nothing. It is how `conclave fleets` asks each fleet of an account for its status.
-      if (message.data.length > EMPTY_BYTES_MAX) this.#sealing.unsealed = { count, subject, at: clock.now() };
+      if (message.data.length > EMPTY_BYTES_MAX) this.sealing.unsealed = { count, subject, at: clock.now() };
       this.#refuse(message);
     }
   }

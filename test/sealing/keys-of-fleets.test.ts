@@ -299,10 +299,17 @@ describe('a missing key', () => {
 
   test('frees no archived name, and leaves the rest of the archive readable', async () => {
     const { join, pass } = stage(1, { ...eager, snapshotEntries: 5 });
-    const once = ({ fleet }, name: string) => fleet.submit({ type: 'length', name, once: true }).then(({ id }) => id);
+    const once = ({ fleet }, name: string) =>
+      fleet.submit({ type: 'length', name, once: true }).then(({ id }) => id);
     const ids: Record<string, string> = {};
     const oldNames = ['a', 'b', 'c', 'd', 'e'];
-    for (const [keys, names] of [[[OLD], oldNames], [[NEW, OLD], ['x', 'y', 'z']]] as const) {
+    for (const [keys, names] of [
+      [[OLD], oldNames],
+      [
+        [NEW, OLD],
+        ['x', 'y', 'z'],
+      ],
+    ] as const) {
       const agent = await join('ada', keys);
       for (const name of names) {
         await pass(6_000);

@@ -16,7 +16,7 @@ export async function unsealedInput(input: Buffer, command: Command): Promise<Bu
   const keyId = keyIdOf(frame);
   if (keyId === null) return input;
   await configure(command, true);
-  const key = keyringOf(sharedOptionsOf(command).login)?.get(keyId) ?? null;
+  const key = keyringOf(sharedOptionsOf(command).encryption)?.get(keyId) ?? null;
   if (key === null && inJson !== undefined) return input;
   if (key === null) throw new ConclaveError('NO_KEY', `the message ${lockedText(keyId)}`);
   const plain = peekAtFrame(key, frame);

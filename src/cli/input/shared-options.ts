@@ -23,17 +23,7 @@ export type LogLevel = (typeof logLevels)[number];
 
 export type Login = Pick<
   ConnectOptions,
-  | 'user'
-  | 'pass'
-  | 'token'
-  | 'creds'
-  | 'nkey'
-  | 'jwt'
-  | 'tls'
-  | 'jetstreamDomain'
-  | 'inboxPrefix'
-  | 'encryptionKeys'
-  | 'encryptionKeysFile'
+  'user' | 'pass' | 'token' | 'creds' | 'nkey' | 'jwt' | 'tls' | 'jetstreamDomain' | 'inboxPrefix'
 >;
 
 export interface SharedOptions {
@@ -45,6 +35,8 @@ export interface SharedOptions {
   readonly isJson: boolean;
   readonly logLevel: LogLevel;
   readonly login: Login;
+  /** Apart from the login, which `conclave up` replaces for its own server. */
+  readonly encryption: Pick<ConnectOptions, 'encryptionKeys' | 'encryptionKeysFile'>;
   readonly sync: Pick<ConnectOptions, 'fsync' | 'fsyncSource'>;
   /** Only the settings that were given explicitly. */
   readonly settings: Partial<Settings>;
@@ -175,6 +167,10 @@ export function sharedOptionsOf(command: Command): SharedOptions {
     logLevel: configuration.value('logLevel'),
     isJson: runOptionsOf(command)['json'] === true,
     login: loginOf(configuration),
+    encryption: given({
+      encryptionKeys: configuration.given('encryptionKeys'),
+      encryptionKeysFile: configuration.given('encryptionKeysFile'),
+    }),
     sync: given({ fsync: configuration.given('fsync') }),
     settings: configuration.settings,
     loginSources: loginSources(configuration),
@@ -200,8 +196,6 @@ function loginOf(configuration: Configuration): Login {
     tls: Object.keys(files).length === 0 ? undefined : files,
     jetstreamDomain: value('nats.jetstreamDomain'),
     inboxPrefix: value('nats.inboxPrefix'),
-    encryptionKeys: value('encryptionKeys'),
-    encryptionKeysFile: value('encryptionKeysFile'),
   });
 }
 
@@ -220,8 +214,6 @@ function loginSources(configuration: Configuration): Readonly<Record<string, str
     'tls.caFile': from('nats.tlsCa'),
     jetstreamDomain: from('nats.jetstreamDomain'),
     inboxPrefix: from('nats.inboxPrefix'),
-    encryptionKeys: from('encryptionKeys'),
-    encryptionKeysFile: from('encryptionKeysFile'),
   };
 }
 

@@ -13,10 +13,12 @@ import type {
 } from '../../ports.ts';
 
 export abstract class BusDecorator implements Bus {
+  readonly sealing: BusSealing | undefined;
   readonly #inner: Bus;
 
   constructor(inner: Bus) {
     this.#inner = inner;
+    this.sealing = inner.sealing;
   }
 
   get isOnline(): boolean {
@@ -33,10 +35,6 @@ export abstract class BusDecorator implements Bus {
 
   get payloadBytesMax(): number {
     return this.#inner.payloadBytesMax;
-  }
-
-  get sealing(): BusSealing | undefined {
-    return this.#inner.sealing;
   }
 
   get isCongested(): boolean {

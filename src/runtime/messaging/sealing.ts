@@ -15,8 +15,3 @@ export function brokerLimitOf({
 }: Pick<Bus, 'payloadBytesMax' | 'sealing'>): number {
   return payloadBytesMax + (sealing === undefined ? 0 : bytesInMessage.sealing);
 }
-
-/** The most that may be sent to a process whose server has this `max_payload`. */
-export function sendableWithin(maxPayload: number, { sealing }: Pick<Bus, 'sealing'>): number {
-  return maxPayload - (sealing === undefined ? 0 : bytesInMessage.sealing);
-}
