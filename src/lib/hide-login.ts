@@ -1,4 +1,4 @@
-/** Keeps the credentials in URLs out of messages. */
+/** Keeps the credentials in URLs, and encryption keys, out of messages. */
 
 /** A URL up to white space, or to the next address in a list. */
 const urls = /([a-z][a-z\d+.-]{0,31})?:\/\/((?:(?![,;][a-z]+:\/\/)\S)*)/gi;
@@ -11,6 +11,7 @@ const endsWithPort = /@[\w.-]+:\d[^@]*$/;
 /** `nats://ada:secret@host` → `nats://***@host`, anywhere in a message. The scheme may be missing if a port follows the host. */
 export function hideLogins(message: string): string {
   return message
+    .replaceAll(/conclave_key_[\w-]+/g, 'conclave_key_***')
     .replaceAll(urls, (_, scheme: string | undefined, rest: string) => withoutLogin(scheme ?? '', rest))
     .replaceAll(/(?<=^|[\s"'=])[\w.-]+:(?!\/\/)\S*@(?=[\w.-]+:\d)/g, '***@');
 }

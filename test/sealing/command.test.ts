@@ -70,7 +70,11 @@ test('the command and MCP work with the key, and show it nowhere', async () => {
   const run = on(server().url, OLD, fleet);
   expect(await run('submit double --payload 21 --wait')).toMatchObject({ exitCode: 0, stdout: '42\n' });
   expect(await run.json('verify')).toMatchObject({ ok: true });
-  expect(JSON.stringify([await run('config'), await run('config --json')])).not.toContain(OLD);
+  const mistakes = [`config --set encryptionKeysFile=${OLD}`, `encryption ${OLD}`, `status --set ${OLD}`];
+  for (const line of ['config', 'config --json', ...mistakes]) {
+    const { stdout, stderr } = await run(line);
+    expect(stdout + stderr, line).not.toContain(OLD.slice(13, 40));
+  }
   for (const [keys, code] of [
     [undefined, 3],
     [NEW, 3],
@@ -80,6 +84,9 @@ test('the command and MCP work with the key, and show it nowhere', async () => {
     const ended = await on(server().url, keys, fleet)('verify');
     expect([ended.exitCode, ended.stderr]).toEqual([code, expect.not.stringContaining(OLD.slice(13, 40))]);
   }
+  expect((await on(server().url, NEW, fleet)('doctor')).stdout).toMatch(
+    /^error +ledger entries: .* encryptionKeys$/m,
+  );
   const args = [program, 'mcp', '--allow', 'submit=double', '--servers', server().url, '--fleet', fleet];
   const transport = new StdioClientTransport({
     command: process.execPath,

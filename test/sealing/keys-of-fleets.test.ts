@@ -130,6 +130,20 @@ describe.each([
   );
 });
 
+test.each(seeds)(
+  'a sealed fleet loses and repeats nothing under faults of every kind: seed %i',
+  async (seed) => {
+    const { join, connectFleet, trouble, settled, sleep, report } = stage(seed);
+    for (const id of ['ada', 'bob', 'cy']) await join(id, [OLD]);
+    const actor = (await connectFleet({ encryptionKeys: OLD, timeoutMs: 100_000 })).actor(tally, 'all');
+    const calls = Array.from({ length: 40 }, (_, i) => sleep(500 * i).then(() => actor.call('add', i)));
+    await trouble({ forMs: 20_000 });
+    await settled(Promise.all(calls));
+    expect((await actor.state()).seen.toSorted((a, b) => a - b)).toEqual([...calls.keys()]);
+    expect(report()).toMatchObject({ ok: true, problems: [] });
+  },
+);
+
 test('a new fleet is sealed from its first entry on, and an older release takes that for the data of a newer one', async () => {
   const { join, world, pass, stored } = stage(1, { snapshotEntries: 2 });
   const { fleet } = await join('ada', [OLD, 'unsealed']);

@@ -6,7 +6,7 @@ import { findingTable, isCause } from '../../runtime/reads/findings/table.ts';
 import { causesIn, hasCause, ledgerFaultIn, type StatusReply } from '../../wire/messages/status-causes.ts';
 import type { ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
-import { error, ok, unknown, warning, type Finding } from './finding.ts';
+import { error, GIVE_KEYS, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { fullestOf, fullFleet, useText } from '../../domain/capacity/fullness.ts';
 
@@ -22,6 +22,8 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
     const { failure } = status;
     if (failure instanceof ConclaveError && failure.code === 'FORBIDDEN')
       return error('leader', failure.message, 'see `permissions`');
+    if (failure instanceof ConclaveError && failure.code === 'NO_KEY')
+      return error('leader', failure.message, GIVE_KEYS);
     const isSilent = failure instanceof ConclaveError && failure.code === 'TIMEOUT';
     const advice = isSilent
       ? 'see `permissions`; if they are correct, the leader is frozen or overloaded: check its log'

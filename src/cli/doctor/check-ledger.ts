@@ -14,7 +14,7 @@ import {
 import { withLedger } from '../../sdk/ledger/with-ledger.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { decodeEntry, recordOf } from '../../wire/encoding/entry.ts';
-import { error, ok, unknown, warning, type Finding } from './finding.ts';
+import { error, GIVE_KEYS, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { charts } from '../../../actors/table.ts';
 import { HistoryChecker } from '../../domain/checks/history.ts';
@@ -44,6 +44,8 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
     // A misconfigured stream has its own finding.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
     const reason = errorMessage(failure);
+    if (failure instanceof ConclaveError && failure.code === 'NO_KEY')
+      return [error('ledger entries', reason, GIVE_KEYS)];
     if (failure instanceof Unreadable)
       return [
         error('ledger entries', reason, 'without a healthy replica, restore the streams from a backup'),

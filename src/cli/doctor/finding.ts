@@ -32,3 +32,6 @@ export function error(check: string, found: string, advice: string): Finding {
 export function worstOf(findings: readonly Finding[]): Severity {
   return verdicts.findLast((each) => findings.some(({ verdict }) => verdict === each)) ?? 'ok';
 }
+
+/** The advice after `NO_KEY`, which is no sign of damage. */
+export const GIVE_KEYS = "give this command the fleet's encryptionKeys";
