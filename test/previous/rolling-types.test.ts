@@ -1,7 +1,9 @@
 /** What an agent of either release announces or stores holds under the other. */
 import { expect, onTestFinished, test } from 'vitest';
+import { setup } from 'xstate';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
+import { defineMachine, startTask } from '../../src/machines/index.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PREVIOUS_FORMAT } from '../support/old-release.ts';
 import { patientWith } from '../support/patient-settings.ts';
@@ -91,5 +93,49 @@ test.skipIf(release === null)(
     await tasks[1].send({ type: 'close' });
     expect(await tasks[1].result()).toBe('a date');
     expect(ran).toHaveLength(4);
+  },
+);
+
+test.skipIf(release === null)(
+  'a machine starts tasks under the previous leader, and has transitions after the upgrade',
+  async () => {
+    const { address, client, oldClient, start, replace, untilFormat } = await mixedFleet({
+      servers: server().url,
+      fleet: 'devices',
+    });
+    await start('a', previous);
+    const chart = setup({ actions: { startTask } }).createMachine({
+      initial: 'idle',
+      states: {
+        idle: { on: { flip: 'faulted' } },
+        faulted: { entry: { type: 'startTask', params: { type: 'repair' } }, on: { flip: 'idle' } },
+      },
+    });
+    const charger = defineMachine('charger', chart, { index: { work: ({ value }) => value }, publish: true });
+    const options = {
+      ...address,
+      id: 'worker',
+      electable: false,
+      handleSignals: false,
+      settings: patientWith({}),
+    };
+    const agent = await current.joinFleet({ ...options, tasks: [charger.handle()] });
+    onTestFinished(() => agent.leave());
+    const instance = client.named(charger, 'c1');
+    const flip = async () => (await instance.request({ type: 'flip' }, { orStart: null })).value;
+    const repairs = async () => (await client.tasks({ type: 'repair' })).total;
+    expect([await flip(), await flip(), await repairs()]).toEqual(['faulted', 'idle', 1]);
+    await expect(instance.history({ transitions: true })).rejects.toMatchObject({ code: 'CONFLICT' });
+
+    await replace('a', 'SIGTERM', upgraded);
+    await untilFormat(FORMAT_LATEST);
+    const heard = [];
+    oldClient.onEvent('task.*', ({ to }, kind) => kind === 'task.transitioned' && heard.push(to));
+    await oldClient.status();
+    expect([await flip(), await repairs()]).toEqual(['faulted', 2]);
+    await expect.poll(() => heard).toEqual([['faulted']]);
+    expect((await instance.history({ transitions: true })).entries.map(({ number }) => number)).toEqual([
+      4, 3, 2, 1,
+    ]);
   },
 );
