@@ -13,6 +13,7 @@ export default defineConfig([
       'examples/chat/agent.ts',
       'examples/chat/server.ts',
       'examples/devices/agent.ts',
+      'examples/devices/cost.ts',
       'examples/devices/hardware.ts',
       'examples/threat-hunt/main.ts',
       'examples/threat-hunt/agent.ts',

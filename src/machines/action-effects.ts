@@ -1,16 +1,20 @@
 /** Lets Conclave's own actions add to the effects of the transition that is being taken. XState calls an action synchronously within it. */
 import type { StepEffect } from './effects.ts';
-import type { References } from './references.ts';
+
+/** The part of `References` that an action may use. */
+export interface ValueSender {
+  sent(value: unknown, field: string): unknown;
+}
 
 interface Collector {
   readonly effects: StepEffect[];
-  readonly references: References;
+  readonly references: ValueSender;
 }
 
 let current: Collector | undefined;
 
 /** Does nothing in a live XState actor. */
-export function addEffect(effect: StepEffect | ((references: References) => StepEffect)): void {
+export function addEffect(effect: StepEffect | ((references: ValueSender) => StepEffect)): void {
   current?.effects.push(typeof effect === 'function' ? effect(current.references) : effect);
 }
 

@@ -5,9 +5,8 @@ import { isTaskType, typeOf, untyped } from '../sdk/definition/typed-tasks.ts';
 import type { TaskInput } from '../sdk/tasks/task.ts';
 import { checkApproval } from '../sdk/tasks/type-approval.ts';
 import { codecFor, isExact, sendable } from '../values/codec.ts';
-import { addEffect } from './action-effects.ts';
+import { addEffect, type ValueSender } from './action-effects.ts';
 import type { StepEffect } from './effects.ts';
-import type { References } from './references.ts';
 
 /**
  * An action for `setup({ actions: { startTask } })`. Its `params` are a task, such as `repair.task(payload, { name })`. The task is stored
@@ -26,7 +25,7 @@ export function startTask(_: unknown, task: TaskInput): void {
 
 /** The task as a report has it. An error names `${place}.${field}` for its payload. The runtime validates the rest. */
 export function reportedTask(
-  references: References,
+  references: ValueSender,
   task: TaskInput,
   place: string,
   field: string,

@@ -8,7 +8,7 @@ import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { areSameStates } from './runs.ts';
-import type { InstanceMove, Place, ReportedMove } from './workflows-model.ts';
+import type { InstanceMove, Waypoint, ReportedMove } from './workflows-model.ts';
 
 export interface Transition {
   readonly from: readonly string[];
@@ -25,7 +25,7 @@ interface Reported {
 }
 
 interface Traced {
-  readonly places: readonly Place[] | undefined;
+  readonly places: readonly Waypoint[] | undefined;
   readonly moves: readonly InstanceMove[] | undefined;
 }
 
@@ -41,9 +41,12 @@ const noStates: readonly string[] = [];
 export function traceTransitions(
   { format }: FleetState,
   task: Task,
-  { states, moves }: Reported,
+  { states, index, moves }: Reported,
   change: TaskIndex | null | undefined,
 ): Traced | undefined {
+  const hasNoStates = (states?.length ?? 0) + (task.durable?.states.length ?? 0) === 0;
+  // A hot path: an actor or workflow without an index has no transitions.
+  if ((change ?? index ?? task.durable?.index) === undefined && hasNoStates) return undefined;
   const staysInState = states === undefined || areSameStates(states, task.durable?.states ?? noStates);
   if (change === undefined && staysInState && moves?.some(mayLeadElsewhere) !== true) return undefined;
   if (format < formatFor.transitions) return { places: undefined, moves: moves?.map(withoutIndex) };
@@ -65,7 +68,7 @@ export function traceTransitions(
 
 /** Upper bound of what `traceTransitions` adds to an entry, beyond the JSON of the reported moves. */
 export function placesBytesOf(task: Task, { states, index, moves }: Reported): number {
-  const stored = indexOf(task);
+  const stored = task.durable?.index;
   if ((states?.length ?? 0) === 0 && (index ?? stored) === undefined) return 0;
   let bytes = 4 * bytesInEntry.field + valueBytes(task.durable?.states) + valueBytes(states);
   bytes += valueBytes(stored) + 2 * valueBytes(index);
@@ -75,7 +78,7 @@ export function placesBytesOf(task: Task, { states, index, moves }: Reported): n
 }
 
 /** The transitions between these places. */
-export function transitionsOf(places: readonly Place[]): Transition[] {
+export function transitionsOf(places: readonly Waypoint[]): Transition[] {
   let [from, formerIndex]: [readonly string[], IndexValues] = [noStates, noValues];
   return places.flatMap(([states, index = formerIndex], i) => {
     const transition = { from, to: states ?? from, formerIndex, index };
@@ -86,7 +89,7 @@ export function transitionsOf(places: readonly Place[]): Transition[] {
 
 class Path {
   values: IndexValues;
-  places: Place[] | undefined;
+  places: Waypoint[] | undefined;
   #states: readonly string[];
 
   constructor(states: readonly string[], values: IndexValues) {

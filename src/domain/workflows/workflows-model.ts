@@ -170,7 +170,7 @@ export interface ReportedMove extends Omit<InstanceMove, 'changed'> {
 }
 
 /** The states and index of a task, as far as they differ from the previous place. A task without an index has no values. */
-export type Place = readonly [states: readonly string[] | null, index?: IndexValues];
+export type Waypoint = readonly [states: readonly string[] | null, index?: IndexValues];
 
 /** `unfinished`: it was withdrawn, or still open when its call ended. */
 export const callStepStatuses = ['done', 'failed', 'timedOut', 'unfinished'] as const;
@@ -254,7 +254,7 @@ export interface WorkflowEvents {
     readonly index?: TaskIndex | null;
     readonly moves?: readonly InstanceMove[];
     /** Only if the task has made a transition: where it was, and then where each transition has led. */
-    readonly places?: readonly Place[];
+    readonly places?: readonly Waypoint[];
     /** Only with `places`: each transition is also published on the task's own subject. */
     readonly publishes?: true;
     /** The attempt has fetched the messages up to this number, so they count as shown. */

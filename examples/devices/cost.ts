@@ -1,23 +1,21 @@
 /**
- * What one heartbeat of a charger of examples/devices costs the leader: its processor time, and the entries and bytes of the ledger. The
+ * What one heartbeat of a charger costs the leader: its processor time, and the entries and bytes of the ledger. The
  * leader is this process, and has no handlers. A child process is the worker, and publishes the heartbeats at a steady rate.
  *
- *   node dist/bench/heartbeats.js [RATE] [SECONDS]
+ *   node dist/examples/devices/cost.js [RATE] [SECONDS]
  */
 import { joinFleet, startPrivateServer } from 'conclave';
 import { connect } from 'nats';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { charger, reports, SILENCE_MS } from '../examples/devices/charger.ts';
-import { silentLog } from '../src/runtime/messaging/log.ts';
-import { openLedgerGauge } from './ledger-size.ts';
+import { charger, reports, SILENCE_MS } from './charger.ts';
 
 const [rate = 200, seconds = 20] = process.argv.slice(2, 4).map(Number);
 /** Each sends three heartbeats within its silence. */
 const chargers = Math.ceil((rate * SILENCE_MS) / 3_000);
 const WARM_UP_MS = 15_000;
-const shared = { fleet: 'devices', log: silentLog, handleSignals: false };
+const shared = { fleet: 'devices', handleSignals: false };
 
 async function work(servers: string): Promise<void> {
   const connection = await connect({ servers });
@@ -42,10 +40,15 @@ async function work(servers: string): Promise<void> {
 async function measure(): Promise<void> {
   const server = await startPrivateServer({ syncAlways: false });
   const leader = await joinFleet({ ...shared, servers: server.url, id: 'ada' });
-  const gauge = await openLedgerGauge(server.url, shared.fleet);
+  const connection = await connect({ servers: server.url });
+  const { streams } = await connection.jetstreamManager();
   const worker = fork(import.meta.filename, [String(rate), String(seconds), server.url]);
   const sample = async () => {
-    const [{ sources = [] }, { last, bytes }] = await Promise.all([leader.fleet.status(), gauge.read()]);
+    const [{ sources = [] }, { state }] = await Promise.all([
+      leader.fleet.status(),
+      streams.info(`CONCLAVE_${shared.fleet}`),
+    ]);
+    const { last_seq: last, bytes } = state;
     const { user, system } = process.cpuUsage();
     return { heartbeats: sources[0]?.position ?? 0, cpuMicroseconds: user + system, entries: last, bytes };
   };
@@ -64,7 +67,7 @@ async function measure(): Promise<void> {
     );
   } finally {
     worker.disconnect();
-    await gauge.close();
+    await connection.close();
     await leader.leave();
     await server.stop();
   }
