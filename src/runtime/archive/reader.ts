@@ -90,6 +90,14 @@ export class ArchiveReader {
     return attempt(this.#find([...addresses]));
   }
 
+  /** Call when this block has been merged. Merging reads many blocks once, and would otherwise fill the cache. */
+  forget({ record }: Block): void {
+    const rows = this.#cached.get(record.hash);
+    if (rows === undefined) return;
+    this.#cached.delete(record.hash);
+    this.#cachedBytes -= cachedBytesOf(rows);
+  }
+
   /** The live rows of a block, or none if it is gone. */
   rowsOf(id: number): Coroutine<BlockRows | Unavailable> {
     return attempt(this.#rowsOf(id));

@@ -85,6 +85,7 @@ export class BlockMerger {
       },
       { isMerge: true },
     );
+    for (const block of sources) reader.forget(block);
   }
 }
 
