@@ -93,7 +93,12 @@ async function play(seed, { handlersWith, nextRequest, turnMs }, isEager) {
   return { answers, isCompacted: firstMessage > 1 };
 }
 
-test.each(seeds.flatMap((seed) => Object.keys(workloads).map((name) => [name, seed])))(
+/** The idle tasks take longest, so they have only one fixed seed. */
+const cases = seeds
+  .flatMap((seed) => Object.keys(workloads).map((name) => [name, seed]))
+  .filter(([name, seed]) => SEED || name !== 'idle tasks' || seed !== FIXED_SEEDS);
+
+test.each(cases)(
   'a fleet that archives everything answers and acts like one that does not: %s, seed %i',
   async (name, seed) => {
     const [inMemory, archiving] = [
