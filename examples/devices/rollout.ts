@@ -5,7 +5,7 @@ import { charger } from './charger.ts';
 
 /** How many chargers have had the update after each wave. */
 const WAVES = [1, 5, 25, 1_000_000];
-export const WATCH_MS = 10_000;
+const WATCH_MS = 10_000;
 
 export const rollout = defineWorkflow('charger.rollout', { payload: z.object({ firmware: z.number() }) });
 

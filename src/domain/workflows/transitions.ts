@@ -10,7 +10,7 @@ import { valueBytes } from '../base/value-bytes.ts';
 import { areSameStates } from './runs.ts';
 import type { InstanceMove, Waypoint, ReportedMove } from './workflows-model.ts';
 
-export interface Transition {
+interface Transition {
   readonly from: readonly string[];
   readonly to: readonly string[];
   /** Both are empty where the task has no index. */
