@@ -19,7 +19,7 @@ import { taskAt } from '../tasks/recipients.ts';
 import { isDiverged } from '../workflows/workflow-state.ts';
 import type { PassedMessages, PassedRecipient, SourceCommit, StoredSource } from './sources-model.ts';
 
-export interface DatedSend {
+interface DatedSend {
   readonly to: Address;
   readonly routed: Required<Routing>;
 }
