@@ -6,6 +6,7 @@ import { defaultSettings } from 'conclave';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isFleetSetting } from '../src/domain/settings/stored-settings.ts';
 import type { Usage } from './agent-pool.ts';
 import { inLanes } from './archived/orders.ts';
 import {
@@ -91,7 +92,8 @@ async function measureGenerated(site: Site): Promise<void> {
   await ask(generator, { count: GENERATED });
   await site.stop();
   const leader = await site.startElectable(usual);
-  for (const name of Object.keys(filling)) if (!(name in usual)) await fleet.resetSetting(name);
+  for (const name of Object.keys(filling).filter(isFleetSetting))
+    if (!(name in usual)) await fleet.resetSetting(name);
   await site.startProgram('idle-worker');
   await fleet.actor(device, nameOf(0)).call('report');
   await untilIdle(leader);
@@ -154,7 +156,7 @@ async function measureStandby(site: Site, leader: ChildProcess): Promise<void> {
 const asked = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(rows);
 const unknown = asked.find((name) => !Object.hasOwn(rows, name));
 if (unknown !== undefined) throw new Error(`no row ${unknown}; there are ${Object.keys(rows).join(', ')}`);
-if (!(SCALE >= 0.005 && SCALE <= 1)) throw new Error('SCALE must be from 0.005 to 1');
+if (!(SCALE >= 0.001 && SCALE <= 1)) throw new Error('SCALE must be from 0.001 to 1');
 
 console.log(`${machineText()}; scale ${SCALE}`);
 for (const name of asked) await withSite(rows[name as keyof typeof rows]);
