@@ -148,8 +148,8 @@ export const values: readonly Mutant[] = [
   {
     breaks: 'a key is evicted within its window',
     file: 'src/domain/retention/archive-capacity.ts',
-    find: "if (block.kind === 'run') (block.isReduced",
-    replace: '(block.isReduced',
+    find: "blocksOfKind(state, 'run')) (block.isReduced",
+    replace: 'state.blocks.values()) (block.isReduced',
     tests: of('archive/storage', 'the archive keeps a quarter, and evicts its oldest runs but no key'),
   },
   {
