@@ -162,6 +162,11 @@ test('a key is unused only after a rewrite, and a backup then needs only the new
     new RegExp(`${idOf(OLD)} +unused +0 of 1 +1 of 1 `),
   );
 
+  expect(await run(`accept-loss --lost-key ${idOf(OLD)} --dry-run`)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('agent ada has key'),
+  });
+
   const folder = newFolder();
   expect(await on(servers, undefined)(`backup ${folder}`)).toMatchObject({
     exitCode: 3,
@@ -176,4 +181,14 @@ test('a key is unused only after a rewrite, and a backup then needs only the new
   });
   expect(await on(target, NEW)(`restore --no-hold ${folder}`)).toMatchObject({ exitCode: 0 });
   await expectContinues(target, filled, { encryptionKeys: NEW });
+});
+
+test('a sealed agent objects to a new ledger, also to a process without keys', async () => {
+  const servers = await newServer();
+  await startAgent(servers, { encryptionKeys: OLD, settings: { leaveGraceMs: 200 } });
+  await (await managerOf(servers)).delete('CONCLAVE_default');
+  expect(await on(servers, undefined)('init')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('agent ada'),
+  });
 });
