@@ -96,7 +96,10 @@ export class FleetNode {
     this.#directiveWatch = new DirectiveWatch({
       ...dependencies,
       term: () => this.#restoreWatch.term,
-      onClaim: (directives) => this.#restoreWatch.claimed(directives),
+      onClaim: (directives) => {
+        this.#restoreWatch.claimed(directives);
+        this.worker.heardOf(directives.term);
+      },
       // Do not adopt the term of leader directives: any electable agent can claim any term, and the effect would be permanent.
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);

@@ -129,6 +129,7 @@ test.skipIf(release === null)(
 
     await replace('a', 'SIGTERM', upgraded);
     await untilFormat(FORMAT_LATEST);
+    await expect.poll(async () => (await client.types({ type: 'charger' })).types[0].index).toEqual(['work']);
     const heard = [];
     oldClient.onEvent('task.*', ({ to }, kind) => kind === 'task.transitioned' && heard.push(to));
     await oldClient.status();

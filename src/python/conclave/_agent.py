@@ -315,13 +315,15 @@ class Agent:
 
     async def _ask_to_join(self) -> Json:
         subject, announcement = f"{self._prefix}.agent.join.{self._id}", self._options.announcement
-        headers = announcement.headers | {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
+        headers = {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
         if self._connection.key_ids is not None:
             headers["Conclave-Key-Ids"] = ",".join(self._connection.key_ids)
         try:
             return await announcement.join(
                 self._options.profile,
-                lambda fields: self._connection.request(subject, self._membership("join", **fields), headers),
+                lambda fields, own: self._connection.request(
+                    subject, self._membership("join", **fields), own | headers
+                ),
             )
         except ConclaveError as error:
             # While this process listens on the inbox, NATS cannot report that the former holder of the id is gone.

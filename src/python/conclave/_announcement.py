@@ -18,30 +18,40 @@ from .errors import ConclaveError
 _ENVELOPE_BYTES = 1024
 _CLEANUP_MS = 7 * 86_400_000
 
+type _Ask = Callable[[Json, dict[str, str]], Awaitable[Json]]
+
 
 class Announcement:
     def __init__(self, app: App) -> None:
         own = {name: versions for name, versions in app.handlers.items() if name not in app.failure_hooks}
         self._types = {name: _announced(versions) for name, versions in own.items()}
-        digests = {name: hashlib.sha256(encode(each)).hexdigest()[:24] for name, each in self._types.items()}
-        #: Those of every join.
-        self.headers = {"Conclave-Types": urlencode(digests)} if digests else {}
-        if app.failure_hooks:
-            self.headers["Conclave-Failure-Hooks"] = ",".join(app.failure_hooks.values())
+        self._hooks = {"Conclave-Failure-Hooks": ",".join(app.failure_hooks.values())} if app.failure_hooks else {}
 
-    async def join(self, profile: object, ask: Callable[[Json], Awaitable[Json]]) -> Json:
-        """`ask` sends a join with these fields. Returns the reply that accepts it."""
+    async def join(self, profile: object, ask: _Ask, types: dict[str, AnnouncedType] | None = None) -> Json:
+        """`ask` sends a join with these fields and headers. Returns the reply that accepts it."""
+        types = self._types if types is None else types
+        digests = {name: hashlib.sha256(encode(each)).hexdigest()[:24] for name, each in types.items()}
+        headers = self._hooks | ({"Conclave-Types": urlencode(digests)} if digests else {})
         fields: Json = {"profile": profile}
         wanted: set[str] = set()
-        reply = await ask(fields)
+        reply = await ask(fields, headers)
         while "wantedTypes" in reply:
             if wanted.issuperset(reply["wantedTypes"]):
                 raise ConclaveError("TIMEOUT", "the leader has not taken the types that it asked for")
             wanted.update(reply["wantedTypes"])
-            capacity = reply["bytesMax"] - len(encode([fields, self.headers])) - _ENVELOPE_BYTES
-            types = _within([each for name, each in self._types.items() if name in wanted], capacity)
-            reply = await ask(fields | {"types": types})
+            chosen = [each for name, each in types.items() if name in wanted]
+            # Such a leader would keep a part under the digest of the whole. The worker joins again in each term.
+            if not reply.get("storesIndex") and any("index" in each for each in chosen):
+                return await self.join(profile, ask, {name: _without_index(each) for name, each in types.items()})
+            capacity = reply["bytesMax"] - len(encode([fields, headers])) - _ENVELOPE_BYTES
+            reply = await ask(fields | {"types": _within(chosen, capacity)}, headers)
         return reply
+
+
+def _without_index(announced: AnnouncedType) -> AnnouncedType:
+    reduced = announced.copy()
+    reduced.pop("index", None)
+    return reduced
 
 
 def _announced(versions: dict[int, Handler[Any, Any]]) -> AnnouncedType:

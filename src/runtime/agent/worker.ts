@@ -224,6 +224,11 @@ export class Worker {
     this.#requests.update();
   }
 
+  /** Call with the term of a leader's directives. */
+  heardOf(term: number): void {
+    this.#requests.heardOf(term);
+  }
+
   /** Stops without notifying the fleet, like a killed process. */
   close(): void {
     if (this.#isClosed) return;

@@ -79,4 +79,6 @@ export const WantedTypesSchema = Type.Object({
   term: Count,
   wantedTypes: Type.Array(TypeName),
   bytesMax: Count,
+  /** Absent if the leader would drop the field `index`, and keep the rest under the digest of the whole. */
+  storesIndex: Type.Optional(Type.Boolean()),
 });

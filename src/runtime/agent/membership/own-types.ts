@@ -9,9 +9,11 @@ export class OwnTypes {
   /** The header of a join, or null if the agent announces nothing. */
   readonly header: string | null;
   readonly #types: readonly AnnouncedType[];
+  readonly #handlers: readonly AnnouncedType[];
 
   /** A task that has not begun gets the agent's highest handler, so that one stands for the type. */
   constructor(handlers: readonly AnnouncedType[]) {
+    this.#handlers = handlers;
     const highest = handlers.filter(
       (each) => !handlers.some(({ type, version }) => type === each.type && version > each.version),
     );
@@ -24,6 +26,12 @@ export class OwnTypes {
     });
     const digests = this.#types.map((each): [string, string] => [each.type, digestOfValue(each)]);
     this.header = digests.length === 0 ? null : new URLSearchParams(digests).toString();
+  }
+
+  /** The same types without their indexes, and so under other digests. Null if none of those that are wanted has one. */
+  withoutIndexes(wanted: readonly string[]): OwnTypes | null {
+    if (!this.#types.some(({ type, index }) => index !== undefined && wanted.includes(type))) return null;
+    return new OwnTypes(this.#handlers.map(({ index: _, ...others }) => others));
   }
 
   /** The announcements of these types. The largest schemas are left out until the rest fits into `bytesMax`. */

@@ -244,7 +244,11 @@ function announcedIn(
   if (wanted.length === 0) return { types: digests, announcements };
   // The rest of the entry is for the member itself.
   const bytesMax = Math.floor(entryBytesMaxOf(options.settings, options.bus) / 2);
-  requestQueue.read(message, () => ({ term: options.author.term, wantedTypes: wanted, bytesMax }), false);
+  requestQueue.read(
+    message,
+    () => ({ term: options.author.term, wantedTypes: wanted, bytesMax, storesIndex: true }),
+    false,
+  );
   return null;
 }
 
