@@ -147,6 +147,10 @@ const python = {
     'Run.cancel': write('ALREADY_ENDED', (run, { id }) => run(`await fleet.run("${id}").cancel()`)),
     'Run.retry': write(ENDED, (run, { id }) => run(`await fleet.run("${id}").retry()`)),
     'Fleet.tasks': read(ENDED, (run, { name }) => run(`await fleet.tasks(name="${name}")`)),
+    'Fleet.count_tasks': read(/total\W+1/, (run, { name }) => run(`await fleet.count_tasks(name="${name}")`)),
+    'Fleet.send_many': write(/count\W+0/, (run, { name }) =>
+      run(`await fleet.send_many(${message}, type="${type}", name="${name}")`),
+    ),
     'Recipient.saved': read('receipt', (run, { name }) =>
       run(`await fleet.named("${type}", "${name}").saved("charge")`),
     ),
@@ -197,7 +201,7 @@ const command = {
     call: keyed('ring 1', (run, { key }) => run(`call till ${key} ring --key ${key}`)),
     'cancel-reminder': write('false', (run, { id }) => run(`cancel-reminder ${id} --reminder due`)),
     'send-many': write(/"count": ?0|for 0 tasks/, (run, { name }) =>
-      run(`send-many --type ${type} --name ${name} --message ${message} --yes`),
+      run(`send-many --type ${type} --name ${name} --message ${message} --key ${name}-many --yes`),
     ),
     'lower-version': write(/count|completed/, (run, { name }) =>
       run(`lower-version ${type} 1 --task ${name}`),

@@ -54,8 +54,10 @@ export class ColdRowWriter {
   #pausedUntil = -Infinity;
   /** No row could be made of these, so they go to segments next. */
   readonly #unfit = new Set<TaskId>();
+  readonly #isEager: boolean;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper, archive: ArchiveStore) {
+    this.#isEager = coolsEagerly(leader.options.settings);
     this.#leader = leader;
     this.#keeper = keeper;
     this.#archive = archive;
@@ -129,10 +131,6 @@ export class ColdRowWriter {
 
   get #isOn(): boolean {
     return makesColdRows(this.#leader.state, this.#leader.options.settings);
-  }
-
-  get #isEager(): boolean {
-    return coolsEagerly(this.#leader.options.settings);
   }
 
   /** For reading only. */

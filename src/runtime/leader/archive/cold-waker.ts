@@ -66,10 +66,12 @@ export class ColdWaker {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    const isHeld = this.#leader.state.hold !== null;
     if (event.type === 'archive.written') this.#timer.scheduleAt(this.#dueAt(event.block));
-    else if (this.#wasHeld && !isHeld) this.#timer.schedule();
-    this.#wasHeld = isHeld;
+    else if (event.type === 'fleet.held') this.#wasHeld = true;
+    else if (this.#wasHeld && this.#leader.state.hold === null) {
+      this.#wasHeld = false;
+      this.#timer.schedule();
+    }
   }
 
   close(): void {
