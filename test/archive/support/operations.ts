@@ -149,7 +149,7 @@ const python = {
     'Fleet.tasks': read(ENDED, (run, { name }) => run(`await fleet.tasks(name="${name}")`)),
     'Fleet.count_tasks': read(/total\W+1/, (run, { name }) => run(`await fleet.count_tasks(name="${name}")`)),
     'Fleet.send_many': write(/count\W+0/, (run, { name }) =>
-      run(`await fleet.send_many(${message}, type="${type}", name="${name}")`),
+      run(`await fleet.send_many("${type}", ${message}, name="${name}")`),
     ),
     'Recipient.saved': read('receipt', (run, { name }) =>
       run(`await fleet.named("${type}", "${name}").saved("charge")`),
