@@ -288,7 +288,9 @@ describe('a missing key', () => {
     await pass(3_000);
     await second.leave();
     const tasks = { later: length, length, patient };
-    return { ...all, id, idle, tasks, agent: await join('ada', [NEW], { tasks }) };
+    // No snapshot is kept for the past any more, so each is judged.
+    const settings = { snapshotEntries: 5, snapshotLookMs: 1_000, ledgerKeptMs: 0 };
+    return { ...all, id, idle, tasks, agent: await join('ada', [NEW], { tasks, settings }) };
   }
 
   test('makes only the work wait that needs it, deletes no snapshot, and is not taken for a loss', async () => {
