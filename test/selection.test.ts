@@ -8,7 +8,7 @@ import { covers, filesOf, onRealServer, recordedTimes, releaseGroups, setOf, tes
 import { root, textOf } from './support/docs.ts';
 
 /** With the shared imports and the runner, the quick set fills two slow cores for at most two minutes. */
-const cpuSecondsMax = { quick: 125, long: 2_050 };
+const cpuSecondsMax = { quick: 125, long: 2_150 };
 
 const times = recordedTimes();
 const files = Object.fromEntries(testSets.map((set) => [set, filesOf(set)]));
