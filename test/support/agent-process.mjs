@@ -13,6 +13,7 @@ import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { FleetNode } from '../../src/runtime/node.ts';
+import { keyringOf } from '../../src/sdk/options/encryption-keys.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { account } from './bank-account.ts';
 import { tally } from './tally-machine.ts';
@@ -50,10 +51,17 @@ const log = { debug: write('debug'), info: write('info'), warn: write('warn'), e
 
 const subjects = subjectsOf(fleet);
 const inboxPrefix = subjects.replies(id);
-openNatsPorts({ servers, fleet, role: 'agent', id, inboxPrefix, replicas, createLedger: true, log }).then(
-  run,
-  giveUp,
-);
+openNatsPorts({
+  keys: keyringOf({}),
+  servers,
+  fleet,
+  role: 'agent',
+  id,
+  inboxPrefix,
+  replicas,
+  createLedger: true,
+  log,
+}).then(run, giveUp);
 
 /** Reports why the agent could not start. */
 function giveUp(error) {
