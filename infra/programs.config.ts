@@ -54,7 +54,13 @@ export default defineConfig([
   {
     ...lean,
     input: { 'test/support/agent-process': 'test/support/agent-process.mjs' },
-    output: { ...lean.output, dir: 'dist', format: 'cjs', entryFileNames: '[name].cjs' },
+    output: {
+      ...lean.output,
+      dir: 'dist',
+      format: 'cjs',
+      entryFileNames: '[name].cjs',
+      chunkFileNames: 'test/support/[name].cjs',
+    },
   },
 ]);
 
