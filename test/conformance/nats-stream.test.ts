@@ -3,7 +3,6 @@ import { connect, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
-import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
 import { purgeUpTo } from '../../src/nats/streams/stream-bounds.ts';
 import type { AppendOutcome, Ledger, LedgerConnection, OpenOutcome } from '../../src/ports.ts';
 import { openNatsPorts, type NatsPorts, type NatsPortsOptions } from '../../src/nats/ports.ts';
@@ -157,7 +156,7 @@ describe('the stream', () => {
   it('keeps entries written during a purge', async () => {
     const fleet = `f${++fleets}`;
     const connection = await connectionOf(fleet);
-    if (!(connection instanceof NatsLedgerConnection)) throw new Error('not on NATS');
+    const { bus } = await open({ fleet });
     const append = (last: number): Promise<AppendOutcome> =>
       new Promise((resolve) =>
         connection.append(
@@ -168,8 +167,8 @@ describe('the stream', () => {
     for (let last = 0; last < 4; last += 1) await append(last);
     // Runs between the read of the stream's end and the purge.
     const request: SendRequest = (message, done) => {
-      if (!message.subject.includes('.PURGE.')) return connection.request(message, done);
-      void append(4).then(() => connection.request(message, done));
+      if (!message.subject.includes('.PURGE.')) return bus.request(message, done);
+      void append(4).then(() => bus.request(message, done));
       return () => undefined;
     };
     const { stream } = subjectsOf(fleet);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { connect, headers } from 'nats';
-import { test, type TestContext } from 'vitest';
+import { test, vi, type TestContext } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
@@ -235,9 +235,13 @@ test.concurrent('a stream whose domain has changed is not reported as a second l
   });
   t.onTestFinished(() => ports.close());
   const connection = await connectLedger(ports.ledger);
-  if (!(connection instanceof NatsLedgerConnection)) throw new Error('no ledger connection');
+  // The port wraps the connection to NATS, and passes this call on.
+  const onClosed = vi.spyOn(NatsLedgerConnection.prototype, 'onClosed');
+  connection.onClosed(() => undefined);
+  const [inner] = onClosed.mock.contexts as NatsLedgerConnection[];
+  onClosed.mockRestore();
   // As after a rolling restart, the stream answers from another domain than when the connection was opened.
-  connection.domain = 'before';
+  inner.domain = 'before';
   const outcome = await new Promise((done) =>
     connection.append({ data: Uint8Array.of(1), expectedLast: 0, timeoutMs: 500 }, done),
   );
