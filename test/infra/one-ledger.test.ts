@@ -246,7 +246,7 @@ test.concurrent('a stream whose domain has changed is not reported as a second l
     connection.append({ data: Uint8Array.of(1), expectedLast: 0, timeoutMs: 500 }, done),
   );
   t.expect(outcome).toMatchObject({ kind: 'unknown' });
-  t.expect(await connection.isDuplicated()).toBe(false);
+  t.expect(await inner.isDuplicated()).toBe(false);
   t.expect(errors).toEqual([]);
 });
 
