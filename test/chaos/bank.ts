@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { connectFleet, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { keyringOf } from '../../src/sdk/options/encryption-keys.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { account, OPENING_BALANCE, type Transfer } from '../support/bank-account.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
@@ -103,13 +104,15 @@ async function makeTransfer(fleet: Fleet, books: Books, random: SeededRandom, nu
   books.answered(from, transfer, await first);
 }
 
+/** The statuses of an answer, which both encodings have as plain text. In a sealed run, any reply may be an answer. */
+const answerSigns = keyringOf({}) === undefined ? ['replied', 'rejected'] : ['MSG _INBOX'];
+
 function startFaultyLink(
   server: BankOptions['servers'][number],
   messages: AnswerMessages,
 ): Promise<TcpProxy> {
   const edit = (frame: Buffer): Buffer => {
-    // These are the statuses of an answer, which both encodings have as plain text.
-    if (!frame.includes('replied') && !frame.includes('rejected')) return frame;
+    if (!answerSigns.some((sign) => frame.includes(sign))) return frame;
     switch (messages.sent++ % FAULT_EVERY) {
       case 0:
         messages.lost += 1;

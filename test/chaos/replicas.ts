@@ -3,6 +3,8 @@
  * turn, and its leadership is checked before and after the read.
  */
 import { connect, JSONCodec, type NatsConnection } from 'nats';
+import { keyringOf } from '../../src/sdk/options/encryption-keys.ts';
+import { openStored } from '../../src/sealing/stored.ts';
 import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { serverNames, type ServerName } from '../support/cluster-servers.ts';
 
@@ -14,7 +16,7 @@ export interface ReplicaCopy {
 }
 
 export interface Slot {
-  /** Hash of the entry's bytes. */
+  /** Hash of the entry's plain bytes. */
   readonly hash: string;
   /** Its headers and server timestamp. */
   readonly about: string;
@@ -34,6 +36,7 @@ interface StoredMessage {
   };
 }
 
+const keys = keyringOf({});
 const codec = JSONCodec<object>();
 const API_MS = 5_000;
 /** The number of concurrent reads. */
@@ -100,11 +103,21 @@ async function readSlots(
       next += 1;
       const { message } = (await api(nc, `STREAM.MSG.GET.${stream}`, { seq: sequence })) as StoredMessage;
       const { hdrs = '', data = '', time = '' } = message ?? {};
-      slots.set(sequence, { hash: hashOf(Buffer.from(data, 'base64')), about: `${hdrs} ${time}` });
+      slots.set(sequence, {
+        hash: hashOf(plainEntry(stream, sequence, Buffer.from(data, 'base64'))),
+        about: `${hdrs} ${time}`,
+      });
     }
   };
   await Promise.all(Array.from({ length: WINDOW }, queries));
   return slots;
+}
+
+/** Opens an entry of a run with `CONCLAVE_ENCRYPTION_KEYS`. */
+function plainEntry(stream: string, sequence: number, data: Uint8Array): Uint8Array {
+  const fleet = stream.replace(/^CONCLAVE_/, '');
+  const stored = keys && openStored(keys, { fleet, kind: 'entry', place: sequence }, data);
+  return stored?.kind === 'opened' ? stored.data : data;
 }
 
 const infoOf = async (nc: NatsConnection, stream: string): Promise<StreamInfo> =>
