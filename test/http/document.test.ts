@@ -183,7 +183,14 @@ test('generated clients get one type per resource, alone or in a list, and the e
   for (const name of ['Task', 'Proposal', 'Agent'])
     expect(text).toContain(`"items":{"type":"array","items":{"$ref":"#/components/schemas/${name}"}`);
   const events = operationsOf(document).find(([name]) => name === 'GET /coordination/events');
-  expect(events?.[1].parameters?.map(({ name }) => name)).toEqual(['since', 'kind', 'type', 'agent']);
+  expect(events?.[1].parameters?.map(({ name }) => name)).toEqual([
+    'since',
+    'kind',
+    'type',
+    'agent',
+    'name',
+    'where',
+  ]);
 });
 
 test('generated clients can read write responses without narrowing a union', async () => {

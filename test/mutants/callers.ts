@@ -224,4 +224,14 @@ export const callers: readonly Mutant[] = [
       'withholds reasoning, sources and tool results from the page, but not from the model',
     ),
   },
+  {
+    breaks: 'a batch that a former leader has refused for its load is sent again under new keys',
+    file: 'src/domain/base/errors.ts',
+    find: "fields?.[0]?.field === 'leader'",
+    replace: 'fields === null',
+    tests: of(
+      'simulation/values/deposed-uploads',
+      'a batch is stored once, although a busy former leader refuses each try before the leader replies',
+    ),
+  },
 ];

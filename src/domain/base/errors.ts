@@ -110,6 +110,15 @@ export function problem(code: ErrorCode, message: string, fields?: readonly Fiel
   return fields === undefined || fields.length === 0 ? { code, message } : { code, message, fields };
 }
 
+/** A leader sends this refusal at once, without proof that it still leads. So its successor may have applied the same request. */
+export function leaderIsBusy(message: string): Problem {
+  return problem('LIMIT_REACHED', message, [{ field: 'leader', message: 'is busy' }]);
+}
+
+export function isLeaderBusy({ code, fields }: Problem): boolean {
+  return code === 'LIMIT_REACHED' && fields?.[0]?.field === 'leader';
+}
+
 export function submitTooLong(count: number, countMax: number): Problem {
   return problem('TOO_LARGE', `a submit has at most ${countMax} tasks, this one has ${count}`);
 }

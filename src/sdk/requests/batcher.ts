@@ -4,7 +4,14 @@
  * that need the same capacity wait in line, since thousands of retries would flood the leader.
  */
 import { valueBytes } from '../../domain/base/value-bytes.ts';
-import { errorOf, notApplied, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
+import {
+  isLeaderBusy,
+  errorOf,
+  notApplied,
+  problemOf,
+  type ErrorCode,
+  type Problem,
+} from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { plain } from '../../wire/encoding/plain.ts';
@@ -32,7 +39,7 @@ export const TOGETHER_MAX = 200;
 /** Maximum size of a batch. No fleet has a lower limit. */
 export const TOGETHER_BYTES_MAX = 200_000;
 /** Refusals that may be caused by a single item or by the size of the batch. */
-export const refusals: ReadonlySet<ErrorCode> = new Set([
+const refusals: ReadonlySet<ErrorCode> = new Set([
   'INVALID',
   'TOO_LARGE',
   'CONFLICT',
@@ -40,6 +47,11 @@ export const refusals: ReadonlySet<ErrorCode> = new Set([
   'NOT_FOUND',
   'ALREADY_ENDED',
 ]);
+
+/** Whether the items of a batch that has got this problem are sent again in smaller ones. Those have new keys, so nothing may be stored. */
+export function isOfItems(problem: Problem): boolean {
+  return refusals.has(problem.code) && !isLeaderBusy(problem);
+}
 
 export class Batcher<Item, Result> {
   readonly #clock: Clock;
@@ -84,7 +96,7 @@ export class Batcher<Item, Result> {
   async #ask(singles: readonly Single<Item, Result>[]): Promise<void> {
     const problem = await this.#try(singles);
     if (problem === null) return;
-    if (singles.length === 1 || !refusals.has(problem.code)) rejectAll(singles, problem);
+    if (singles.length === 1 || !isOfItems(problem)) rejectAll(singles, problem);
     else if (problem.code !== 'LIMIT_REACHED') for (const each of singles) void this.#ask([each]);
     else {
       const lines = Map.groupBy(singles, (each) => this.#lineOf(each.item) ?? each);
@@ -99,7 +111,7 @@ export class Batcher<Item, Result> {
       const problem = await this.#try(part);
       size = problem === null ? 2 * size : 1;
       if (problem !== null) {
-        const isOwn = refusals.has(problem.code);
+        const isOwn = isOfItems(problem);
         if (isOwn && part.length > 1) continue;
         const isForAll = !isOwn || problem.code === 'LIMIT_REACHED';
         rejectAll(isForAll ? line.slice(from) : part, problem);

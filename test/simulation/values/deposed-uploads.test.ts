@@ -1,6 +1,8 @@
-/** A final refusal of an upload needs the proof that its leader still leads. */
+/** A final refusal needs the proof that its leader still leads. */
 import { expect, test } from 'vitest';
+import { leaderIsBusy } from '../../../src/domain/base/errors.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
+import { refuse } from '../../../src/runtime/messaging/respond.ts';
 import { SECOND, textOf, valueFleet } from '../support/value-fleet.ts';
 
 test("a deposed leader does not take its successor's stream for that of another ledger", async () => {
@@ -49,4 +51,22 @@ test('nothing is written to a new stream before the ledger has its id', async ()
   expect(shelf.contents!.last).toBe(0);
   ledger.receive = receive;
   expect(await Promise.all(submits)).toHaveLength(8);
+});
+
+test('a batch is stored once, although a busy former leader refuses each try before the leader replies', async () => {
+  const { connectFleet, ledger, pass, settled, world } = await valueFleet({ settings: { formatDelayMs: 1 } });
+  const fleet = await connectFleet();
+  const { term } = await fleet.status();
+  let refusals = 0;
+  const { bus } = world.host('former').ports('default');
+  bus.subscribe('conclave.default.api.submit', (message) => {
+    if (refusals === 3) return;
+    refusals += 1;
+    refuse(message, leaderIsBusy('busy'), { term, sequence: 1 });
+  });
+  await pass(SECOND);
+  const receive = ledger.receive.bind(ledger);
+  ledger.receive = (...args) => void world.after(400, () => receive(...args));
+  await settled(Promise.all([1, 2].map((payload) => fleet.submit({ type: 'later', payload }))));
+  expect([refusals, (await fleet.tasks({ type: 'later' })).total]).toEqual([3, 2]);
 });

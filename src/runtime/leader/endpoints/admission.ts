@@ -3,7 +3,7 @@
  * limit. A request over the limit is counted and refused, or dropped silently if the sender is far over it. A probe for the leader is
  * answered here, because it may arrive on any subject.
  */
-import { problem } from '../../../domain/base/errors.ts';
+import { leaderIsBusy } from '../../../domain/base/errors.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { LEADER_PROBE_HEADER } from '../../../wire/messages/leader-probe.ts';
@@ -22,7 +22,7 @@ export type Admission = (
 export function openAdmission(leader: Leader, limits: RateLimits): Admission {
   const { clock, rejections } = leader.options;
   const rateLimiter = new RateLimiter(clock, limits);
-  const tooMuch = problem('LIMIT_REACHED', 'rate limit exceeded; retry later');
+  const tooMuch = leaderIsBusy('rate limit exceeded; retry later');
   return (message, from, operation, look) => {
     const sender = from ?? askerOf(message);
     const hearing = rateLimiter.take(sender);
