@@ -182,7 +182,10 @@ export function traceOf(route) {
     entries: digestOf(entries.map((entry) => encodeEntry(entry, state.format))),
     snapshots: digestOf([...fleet.snapshots, snapshotBytesOf(fleet)]),
     page: digestOf([JSON.stringify(page.page)]),
-    published: digestOf(entries.map((entry) => JSON.stringify(publicEvents.tell(entry)))),
+    // The name beside an item only serves filters.
+    published: digestOf(
+      entries.map((entry) => JSON.stringify(publicEvents.tell(entry).map(({ name: _, ...told }) => told))),
+    ),
     sizes: [
       `mailbox ${durable.sentBytes}`,
       `memory ${durable.otherBytes}`,
