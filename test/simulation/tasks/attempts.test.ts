@@ -133,6 +133,7 @@ test('a started handler leaves no timer that would keep the process alive', () =
   };
   const ignored = (): void => undefined;
   const attempts = new Attempts({
+    counts: { begin: ignored, end: ignored },
     isDraining: () => false,
     handlers: { echo: ({ payload }) => payload },
     limits: sizeLimitsOf(defaultSettings),
