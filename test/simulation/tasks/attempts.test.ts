@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import type { Clock } from '../../../src/ports.ts';
+import { AttemptCounts } from '../../../src/runtime/agent/attempts/attempt-counts.ts';
 import { Attempts } from '../../../src/runtime/agent/attempts/attempts.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../../src/runtime/node.ts';
@@ -133,7 +134,7 @@ test('a started handler leaves no timer that would keep the process alive', () =
   };
   const ignored = (): void => undefined;
   const attempts = new Attempts({
-    counts: { begin: ignored, end: ignored },
+    counts: new AttemptCounts({ isPrivate: false }),
     isDraining: () => false,
     handlers: { echo: ({ payload }) => payload },
     limits: sizeLimitsOf(defaultSettings),

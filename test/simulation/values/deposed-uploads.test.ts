@@ -66,7 +66,7 @@ test('a batch is stored once, although a busy former leader refuses each try bef
   });
   await pass(SECOND);
   const receive = ledger.receive.bind(ledger);
-  ledger.receive = (...args) => void world.after(400, () => receive(...args));
+  ledger.receive = (...args) => world.after(400, () => receive(...args));
   await settled(Promise.all([1, 2].map((payload) => fleet.submit({ type: 'later', payload }))));
   expect([refusals, (await fleet.tasks({ type: 'later' })).total]).toEqual([3, 2]);
 });
