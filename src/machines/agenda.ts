@@ -127,7 +127,7 @@ export class Agenda {
     let wakeAt = first === oldest ? 0 : first.at;
     for (const actor of actors.values()) wakeAt = Math.max(wakeAt, this.#endOfWait(first, actor));
     if (wakeAt > knownUntil) return { wakeAt };
-    if ('timer' in first.subject && first.at > deliveredUntil) return { wakeAt: first.at, isHeld: true };
+    if (first.at > deliveredUntil && isTimeout(first.subject)) return { wakeAt: first.at, isHeld: true };
     const overtaken = actors.size === 0 ? undefined : this.#overtakenBy(first, stored, actors);
     return { time: this.#timeOf(first, oldest), ...first.subject, ...(overtaken && { overtaken }) };
   }
@@ -255,6 +255,11 @@ export class Agenda {
 /** The events from outside. */
 export function eventsIn(messages: readonly MailboxMessage[]): MailboxMessage[] {
   return messages.filter((message) => senderOf(message) === undefined);
+}
+
+/** A message that was published in time must beat a delay, and a reminder too. */
+function isTimeout(subject: Subject): boolean {
+  return 'timer' in subject || (subject.message.kind === 'sent' && subject.message.dueAt !== undefined);
 }
 
 /** Key of the actor that the message is from, or undefined for an event from outside. */

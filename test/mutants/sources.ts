@@ -16,6 +16,13 @@ export const sources: readonly Mutant[] = [
     tests: timeouts('a reminder waits for the message that replaces it'),
   },
   {
+    breaks: "a late message overtakes an instance's reminder",
+    file: 'src/runtime/leader/leader.ts',
+    find: 'releaseDueReminders(context);',
+    replace: '',
+    tests: timeouts('a late message that recalls an instance waits behind its reminder'),
+  },
+  {
     breaks: 'an instance that an event has woken fires a timer that must wait',
     file: 'src/machines/agenda.ts',
     find: 'first.at > deliveredUntil',

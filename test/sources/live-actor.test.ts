@@ -1,4 +1,4 @@
-/** Random machines with timers, fed from a stream through outages, go through the same states as live XState actors. */
+/** Random machines with delays and reminders, fed from a stream through outages, go through the same states as live XState actors. */
 import { expect, test } from 'vitest';
 import { assign, createActor, createMachine, SimulatedClock } from 'xstate';
 import { defineSource, DoNotRetry } from '../../src/index.ts';
@@ -83,6 +83,13 @@ test.each(seeds)('each instance goes through the states of a live actor (seed %i
     });
   const endsAt = sim.world.now + TICKS * TICK_MS;
   await sim.pass(3_000);
+  // Each is due 5 s after a tick, where no delay ends.
+  const pick = dice(new SeededRandom(seed + 2_000));
+  for (let tick = 1 + pick(8); tick < TICKS; tick += 1 + pick(8)) {
+    const [event, dueMs] = [{ type: EVENTS[pick(EVENTS.length)] }, tick * TICK_MS + 5_000];
+    clock.setTimeout(() => live.get('p').send(event), dueMs);
+    await fleet.named(device, 'p').send(event, { delayMs: dueMs - 3_000 });
+  }
   const away = (id, stop) => async (ms) => {
     await stop(id);
     await sim.pass(ms);

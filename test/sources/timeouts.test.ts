@@ -156,7 +156,11 @@ async function chargers(options = {}) {
     void seen.push(`${state} ${Math.round((eventTime() - (since ??= eventTime())) / 1_000)}`);
   const machine = createMachine({
     initial: 'online',
-    on: { beat: '.online', plug: { actions: note('plug') } },
+    on: {
+      beat: '.online',
+      plug: { actions: note('plug') },
+      note: { actions: ({ event }) => note(event.text)() },
+    },
     states: {
       online: { after: { [3 * MINUTE]: 'offline' } },
       offline: { entry: note('offline'), exit: note('online') },
@@ -176,7 +180,8 @@ async function chargers(options = {}) {
   const at = (seconds) => site.pass(startedAt + seconds * 1_000 - site.world.now);
   beat();
   await at(1);
-  return { ...site, seen, read, beat, agent, at, c: site.fleet.named(charger, 'c') };
+  const named = (name) => site.fleet.named(charger, name);
+  return { ...site, seen, read, beat, agent, at, named, c: named('c') };
 }
 
 test('a machine that catches up sets and clears its delays as it would have live, and later events wait behind them', async () => {
@@ -193,6 +198,39 @@ test('a machine that catches up sets and clears its delays as it would have live
   await read();
   await at(705);
   expect(seen).toEqual(['start 0', 'offline 300', 'online 400', 'plug 450', 'offline 580']);
+});
+
+test("an instance's later events wait behind its reminder", async () => {
+  const { agent, at, c, publish, read, seen } = await chargers();
+  await c.send({ type: 'note', text: 'reminder' }, { delayMs: 99_000 });
+  await agent.leave();
+  await at(90);
+  publish([{ type: 'note', text: 'in time' }], 'c');
+  await at(110);
+  publish([{ type: 'note', text: 'late' }], 'c');
+  await at(120);
+  await c.send({ type: 'plug' });
+  await at(130);
+  expect(seen).toEqual(['start 0']);
+  await read();
+  await at(135);
+  expect(seen).toEqual(['start 0', 'in time 90', 'reminder 100', 'late 110', 'plug 120']);
+});
+
+test('a late message that recalls an instance waits behind its reminder', async () => {
+  const { agent, at, beat, named, publish, read, seen, state } = await chargers({ settings: eagerlyCold });
+  await at(100);
+  beat('d');
+  await at(101);
+  await named('d').send({ type: 'note', text: 'reminder' }, { delayMs: 159_000 });
+  await agent.leave();
+  await at(270);
+  publish([{ type: 'note', text: 'late' }], 'd');
+  await at(275);
+  expect([...state.tasks.values()].flatMap(({ spec }) => spec.options?.name ?? [])).toEqual(['c']);
+  await read();
+  await at(279);
+  expect(seen.slice(2).filter((each) => each !== 'offline 180')).toEqual(['reminder 260', 'late 270']);
 });
 
 test('an instance that a late message starts begins at the time of that message', async () => {

@@ -17,6 +17,7 @@ import {
   type SourceDelivery,
 } from '../sources/delivered-until.ts';
 import { taskAt } from '../tasks/recipients.ts';
+import { holdsOwnReminders } from '../tasks/reminders.ts';
 import { latestOf } from '../workflows/chains.ts';
 import type { Timer } from './timer-kinds.ts';
 
@@ -198,6 +199,8 @@ export class SourceHolds {
     const reminder =
       timer.kind === 'feature' && timer.source === 'reminder' ? nextIn(this.#state, timer.id) : undefined;
     const task = reminder && latestOf(this.#state, reminder.id);
-    return task?.durable?.cleanup === undefined ? task : undefined;
+    return task?.durable?.cleanup === undefined && task && !holdsOwnReminders(this.#state, task)
+      ? task
+      : undefined;
   }
 }

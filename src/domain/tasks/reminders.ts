@@ -25,6 +25,16 @@ function remindersOf(state: FleetState, task: Task | null | undefined): readonly
   return (task && state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages) ?? [];
 }
 
+/**
+ * Whether the task gets its reminders when they fall due, and holds them for its sources itself. An instance does, so that its later events
+ * wait behind them. The leader holds the reminders of other tasks, whose calls and messages go on meanwhile.
+ */
+export function holdsOwnReminders({ sources }: FleetState, { kind, spec }: Task): boolean {
+  return (
+    kind === 'machine' && sources.values().some(({ feeds }) => feeds?.some(({ type }) => type === spec.type))
+  );
+}
+
 /** The refusal is lasting, because a sender that waited for capacity might wait for years. `task` is null if it is yet to start. */
 export function refusalOfReminders(
   state: FleetState,

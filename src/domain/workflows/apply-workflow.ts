@@ -252,7 +252,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
   const message = {
     kind: 'sent',
     number,
-    at: event.routed?.at ?? arrivalTime(state, state.at),
+    at: event.routed?.at ?? event.dueAt ?? arrivalTime(state, state.at),
     type,
     data,
     ...copiedFields('mailbox', event),

@@ -468,6 +468,7 @@ const deliveredFields = {
   keySalt: Type.Optional(Type.String()),
   routed: Type.Optional(Type.Object({ source: Type.String(), sequence: Type.Integer() })),
   submitter,
+  dueAt: Type.Optional(Type.Number()),
 } satisfies Record<CopiedOn<'agent'>, unknown>;
 
 export const MessageSchema = Type.Union([
