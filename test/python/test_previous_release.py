@@ -1,5 +1,6 @@
 """Workers of the previous release and of this one continue each other's workflows, under a leader of either."""
 
+import contextlib
 import os
 import subprocess
 from decimal import Decimal
@@ -54,14 +55,15 @@ def test_a_workflow_moves_between_releases(tmp_path, old_command, leader, worker
     assert effects.read_text().splitlines() == [f"{what} {turn}" for turn in range(3) for what in ("charge", "decline")]
 
 
-def test_under_the_old_leader_an_index_is_left_out_and_its_queries_ask_for_the_upgrade(tmp_path, old_command, app):
+def test_under_the_old_leader_an_index_is_left_out_and_its_queries_wait_for_the_upgrade(tmp_path, old_command, app):
     @app.workflow(index={"site": str})
     async def indexed(ctx, site: str):
         ctx.index(site="south")
         return await ctx.step("echo", str, site)
 
     with Cluster(tmp_path) as cluster:
-        cluster.start(["node", old_command, "agent", "--id", "leader", "--run", "a=true"], env=cluster.environment())
+        agent = ["agent", "--no-handlers", "--set", "settings.formatDelayMs=1", "--id"]
+        old = cluster.start(["node", old_command, *agent, "old"], env=cluster.environment())
         fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
         cluster.enter_context(cluster.worker(app))
         assert result(fleet.submit(indexed, "north")) == "north"
@@ -72,3 +74,14 @@ def test_under_the_old_leader_an_index_is_left_out_and_its_queries_ask_for_the_u
                 query("unhandled")
             assert refusal.value.code == "CONFLICT"
         assert open.info()["status"] == "pending"
+
+        old.terminate()
+        old.wait()
+        cluster.start([*COMMAND, *agent, "new"], env=cluster.environment())
+
+        def is_found():
+            result(fleet.submit(indexed, "north"))
+            with contextlib.suppress(conclave.ConclaveError):
+                return fleet.count_tasks(indexed, where={"site": "south"}).total
+
+        until(is_found)

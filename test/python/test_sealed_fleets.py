@@ -29,6 +29,10 @@ def kinds_in(chunks):
     return {found.decode() for each in chunks for found in re.findall(rb"marker_([a-z]+)_", each)}
 
 
+def contents_of(folder):
+    return [each.read_bytes() for each in folder.rglob("*") if each.is_file()]
+
+
 @contextlib.contextmanager
 def overheard(url):
     """Gives a list of all that a subscriber to every subject gets."""
@@ -61,7 +65,7 @@ class Order(BaseModel):
 
 
 @pytest.mark.parametrize("keys", [OLD, None], ids=["sealed", "unsealed"])
-def test_nats_sees_the_users_data_only_without_a_key(tmp_path, app, keys):
+def test_nats_sees_the_users_data_only_without_a_key(tmp_path, tmp_path_factory, app, keys):
     large, may_go_on = mark("large") * 30_000, threading.Event()
 
     @app.vote()
@@ -113,12 +117,17 @@ def test_nats_sees_the_users_data_only_without_a_key(tmp_path, app, keys):
         expected = [*map(mark, ["result", "payload", "reason", "message", "request"]), {"tenant": mark("carried")}]
         assert (result(run), list(pieces), run.saved("saved")) == (expected, [], mark("saved"))
         assert fleet.count_tasks(marked, where={"site": mark("index")}, tag=mark("tag")).total == 1
-    stored = [each.read_bytes() for each in tmp_path.rglob("*") if each.is_file()]
+        backup, given_keys = tmp_path_factory.mktemp("backup"), ["--set", f"encryptionKeys={keys}"] if keys else []
+        cluster.command("backup", backup, *given_keys)
+    # A backup is compressed, so it is read as the server stores it.
+    with Cluster(restored := tmp_path_factory.mktemp("restored")) as other:
+        other.command("restore", backup, *given_keys)
+    stored, backed_up = contents_of(tmp_path), contents_of(backup) + contents_of(restored)
     everything = set() if keys else set(KINDS.split())
     assert kinds_in(messages) == everything
     # Progress is never stored.
-    assert kinds_in(stored) | {"progress"} == everything | {"progress"}
-    assert not any(OLD[13:].encode() in each for each in [*messages, *stored])
+    assert kinds_in(stored) | {"progress"} == kinds_in(backed_up) | {"progress"} == everything | {"progress"}
+    assert not any(OLD[13:].encode() in each for each in [*messages, *stored, *backed_up])
 
 
 def test_without_the_key_a_call_fails_and_a_worker_waits_until_the_leader_has_its_key(tmp_path, app, caplog):
