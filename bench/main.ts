@@ -342,21 +342,17 @@ if (selection.hasSource) publish(['source'], document, 'source', actorTableOf);
 if (selection.hasNear) publish(nearRows, document, 'near', actorTableOf);
 if (selection.hasCeilings) publish(ceilingRows, 'docs/guides/scaling.md', 'ceilings', ceilingsOf);
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
-const withSummary = withSection(readFileSync(document, 'utf8'), 'summary', summaryOf(report));
-if (selection.hasSummary) {
-  writeFileSync(document, withSummary);
-  const headlines = summaryOf(
-    report,
-    summaryRows.filter(({ isInReadme }) => isInReadme === true),
-  );
-  writeFileSync('README.md', withSection(readFileSync('README.md', 'utf8'), 'summary', headlines));
-}
+if (selection.hasSummary)
+  writeFileSync('README.md', withSection(readFileSync('README.md', 'utf8'), 'summary', summaryOf(report)));
 const written = isComplete ? document : join(folder, 'performance.md');
 const inOwnTables = (['actors', 'source', ...nearRows, ...ceilingRows] as const).flatMap(
   (row) => byRow.get(row) ?? [],
 );
 const rest = isComplete ? findings.filter((finding) => !inOwnTables.includes(finding)) : findings;
-writeFileSync(written, withSection(withSummary, 'results', pageOf({ ...report, findings: rest })));
+writeFileSync(
+  written,
+  withSection(readFileSync(document, 'utf8'), 'results', pageOf({ ...report, findings: rest })),
+);
 console.log(`\n${[outputOf(report), ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);
 // A measure that has been renamed would otherwise be published as not measured.
 for (const { label, row, measure } of summaryRows) {

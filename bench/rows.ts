@@ -58,55 +58,31 @@ interface SummaryRow {
   readonly row: Row;
   /** Matches the name of its measure, at any scale. */
   readonly measure: RegExp;
-  /** The README has it too. Default false. */
-  readonly isInReadme?: true;
 }
 
-/** The dozen rows with which the performance page opens. */
+/** The rows of the README's table. */
 export const summaryRows: readonly SummaryRow[] = [
-  { label: 'small tasks, in batches', row: 'batches', measure: /^batches of 100$/, isInReadme: true },
+  { label: 'small tasks, submitted in batches', row: 'batches', measure: /^batches of 100$/ },
+  { label: 'tasks with payloads of 10 KB', row: '10kb', measure: /^batches of 20, 10 KB each$/ },
+  { label: 'workflow steps', row: 'workflows', measure: /^workflows .* in flight$/ },
+  { label: 'calls to 1,000 busy actors', row: 'actors', measure: /^calls to \d+ actors, .* in flight$/ },
+  { label: 'calls to 50,000 mostly idle actors', row: 'many-actors', measure: /^calls to \d+ idle actors/ },
   {
-    label: 'tasks with payloads of 10 KB',
-    row: '10kb',
-    measure: /^batches of 20, 10 KB each$/,
-    isInReadme: true,
-  },
-  { label: 'workflow steps', row: 'workflows', measure: /^workflows .* under way$/, isInReadme: true },
-  { label: 'workflow steps, on three replicas', row: 'durable-replicas', measure: /^workflows .* replicas$/ },
-  {
-    label: 'requests to busy machines',
+    label: 'events to 1,000 busy statecharts',
     row: 'statecharts',
-    measure: /^requests to \d+ statecharts, .* under way$/,
-    isInReadme: true,
+    measure: /^requests to \d+ statecharts, .* in flight$/,
   },
   {
-    label: 'requests to busy machines, on three replicas',
-    row: 'durable-replicas',
-    measure: /^requests .* replicas$/,
+    label: 'events to statecharts that must be loaded from storage',
+    row: 'cold-statecharts',
+    measure: /^requests to \d+ cold statecharts/,
   },
+  { label: 'latency of one task', row: 'latency', measure: /^one task alone.* median$/ },
   {
-    label: 'requests to idle machines, in random order',
-    row: 'many-statecharts',
-    measure: /^requests to \d+ idle .* in random order/,
-    isInReadme: true,
-  },
-  { label: 'one task alone', row: 'latency', measure: /^one task alone.* median$/, isInReadme: true },
-  { label: 'one request alone', row: 'statecharts', measure: /^one event alone.* median$/ },
-  {
-    label: 'one request alone, at 1 ms each way',
-    row: 'network',
-    measure: /^one event alone.* each way, with \d+ agents$/,
-  },
-  {
-    label: 'five steps alone, at 1 ms each way',
+    label: 'latency of a five-step workflow, with a network delay of 1 ms',
     row: 'network',
     measure: /^one such workflow.* each way, with \d+ agents$/,
-    isInReadme: true,
   },
-  {
-    label: 'replacing a killed leader',
-    row: 'fail-over',
-    measure: /^leader killed.* median/,
-    isInReadme: true,
-  },
+  { label: 'fail-over after the leader is killed', row: 'fail-over', measure: /^leader killed.* median/ },
+  { label: 'fail-over after the leader freezes', row: 'frozen', measure: /^leader frozen.* assigned a task/ },
 ];

@@ -8,7 +8,7 @@ export interface Contestant {
   work(payloads: readonly unknown[]): Promise<void>;
   /** Runs one job and waits for it as a user would. Default: `work`. */
   workOne?(payload: unknown): Promise<void>;
-  /** What its workers have done so far. Call it only while none of the measured jobs is under way. */
+  /** What its workers have done so far. Call it only while none of the measured jobs is in flight. */
   tally(): Promise<Tally>;
   close(): Promise<void>;
 }

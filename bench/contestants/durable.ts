@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 export const STEPS = 5;
 /** How long a step takes that waits, as one does that asks a nearby service. */
 export const STEP_WAIT_MS = 1;
-/** Workflows or events that are under way at any time. */
+/** Workflows or events that are in flight at any time. */
 export const UNDER_WAY = 200;
 export const INSTANCES = 1_000;
 /** The state of each kind of actor, apart from its counter. */
@@ -14,7 +14,7 @@ export type ActorSize = keyof typeof CONTEXT_BYTES;
 export type ActorKind = ActorSize | 'methods' | 'keyed methods';
 export const ANSWER_BYTES = 5_000;
 
-/** Actors of one kind, by number. No statechart gets an event while it has another under way. */
+/** Actors of one kind, by number. No statechart gets an event while it has another in flight. */
 export interface Actors {
   /** Sends an event, and resolves with its reply, which comes when the new state is stored. Throws if the reply has a wrong count. */
   readonly request: (instance: number) => Promise<void>;
@@ -75,7 +75,7 @@ export interface DurableContestant {
   close(): Promise<void>;
 }
 
-/** Calls `run` from `UNDER_WAY` loops for this long, and waits for the calls under way. Returns how many there were. */
+/** Calls `run` from `UNDER_WAY` loops for this long, and waits for the calls in flight. Returns how many there were. */
 export async function callsWithin(ms: number, run: (instance: number) => Promise<void>): Promise<number> {
   const until = performance.now() + ms;
   let calls = 0;

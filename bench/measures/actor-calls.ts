@@ -26,7 +26,7 @@ const EARLY_CALL = 100;
 /** The cost of a call is the mean of this many, made one after another. */
 const WINDOW = 2 * EARLY_CALL;
 
-/** Temporal has only the rows of plain calls to many actors, because it limits the updates that one workflow may have under way. */
+/** Temporal has only the rows of plain calls to many actors, because it limits the updates that one workflow may have in flight. */
 export async function actorCallsOf(
   sides: DurableSides & { readonly temporal: DurableContestant | null },
   pace: DurablePace,
@@ -36,7 +36,7 @@ export async function actorCallsOf(
   const findings: Finding[] = [];
   const addRate = async (calls: string, actors: number, kind: ActorKind, target?: Target): Promise<void> => {
     const found = await compare(ours, pace, {
-      measure: `${calls} to ${actors === 1 ? 'one actor' : `${actors} actors`}, ${UNDER_WAY} under way`,
+      measure: `${calls} to ${actors === 1 ? 'one actor' : `${actors} actors`}, ${UNDER_WAY} in flight`,
       unit: 'calls/s',
       turn: (side) => rateOf((i) => callOf(side, kind)(i % actors), { ms: pace.turnMs, each: 1 }),
       beside: [

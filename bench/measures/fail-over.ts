@@ -66,7 +66,7 @@ export async function frozenLeaderOf(
     });
   return [
     rowOf('the next has assigned a task', 'assignedMs'),
-    rowOf('all tasks that were under way have completed', 'completedMs'),
+    rowOf('all tasks that were in flight have completed', 'completedMs'),
   ];
 }
 

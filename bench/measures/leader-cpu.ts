@@ -49,7 +49,7 @@ export async function leaderCpuOf(ours: DurableConclave, pace: DurablePace): Pro
   return findings;
 }
 
-/** Both fleets have the same calls under way. Each of many clients and agents has few of them, so its messages carry fewer. */
+/** Both fleets have the same calls in flight. Each of many clients and agents has few of them, so its messages carry fewer. */
 export async function manyClientsOf(
   { few, many }: Readonly<Record<'few' | 'many', DurableConclave>>,
   pace: DurablePace,

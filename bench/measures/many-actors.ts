@@ -40,7 +40,7 @@ async function populate(sides: DurableSides, pace: Pace, kind: ActorKind) {
     // Creating an actor runs other code than waking it.
     for (const side of allOf(sides)) await callsWithin(pace.warmMs, visitsOf(side)[order]);
     const findings = await compare(sides.ours, pace, {
-      measure: `${what} ${order === 'inTurn' ? 'in turn' : 'in random order'}, ${UNDER_WAY} under way`,
+      measure: `${what} ${order === 'inTurn' ? 'in turn' : 'in random order'}, ${UNDER_WAY} in flight`,
       unit: kind === 'methods' ? 'calls/s' : 'events/s',
       turn: (side) => rateOf(visitsOf(side)[order], { ms: pace.turnMs, each: 1 }),
       beside: [

@@ -43,7 +43,7 @@ export async function panelsOf(
     const ours = deciding(panels, decide);
     await warmCalls(() => ours.workflow(), pace);
     const many = await compare(ours, pace, {
-      measure: `panels of ${SEATS.length} that ${asker} asks, ${UNDER_WAY} under way`,
+      measure: `panels of ${SEATS.length} that ${asker} asks, ${UNDER_WAY} in flight`,
       unit: 'decisions/s',
       turn: (side) => rateOf(() => side.workflow(), { ms: pace.turnMs, each: 1 }),
       beside: [{ rival, target: atLeast(TARGET_RATIO) }],

@@ -13,7 +13,7 @@ import type { DurablePace } from './durable-turns.ts';
 import { inTurns } from './figures.ts';
 import { atLeast, findingOf, type Finding } from './finding.ts';
 
-const CALLS = `a client with ${UNDER_WAY} one-way calls under way`;
+const CALLS = `a client with ${UNDER_WAY} one-way calls in flight`;
 const CONSUMER = 'a consumer with `max_ack_pending: 1`';
 const DURABLE_NAME = 'ordered';
 /** A turn has one message for each actor per this much of `turnMs`. The consumer is slow, so its turn has only one. */

@@ -7,7 +7,7 @@ export class Visits {
   idleMsMin = Infinity;
   readonly #actors: Pick<Actors, 'request'>;
   readonly #random = new SeededRandom('visits');
-  /** From `#next` on, the actors without a request under way, with the time of their last answer. */
+  /** From `#next` on, the actors without a request in flight, with the time of their last answer. */
   readonly #queue: { readonly instance: number; readonly answeredAt: number }[];
   #next = 0;
 
@@ -35,7 +35,7 @@ export class Visits {
   async #visit(index: number): Promise<void> {
     const [actor, first] = [this.#queue[index], this.#queue[this.#next++]];
     if (actor === undefined || first === undefined)
-      throw new Error('there are fewer actors than requests under way');
+      throw new Error('there are fewer actors than requests in flight');
     this.#queue[index] = first;
     this.idleMsMin = Math.min(this.idleMsMin, performance.now() - actor.answeredAt);
     await this.#actors.request(actor.instance);

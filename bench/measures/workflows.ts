@@ -28,7 +28,7 @@ const BUSY_INSTANCES = 20;
 
 function manyWorkflows({ turnMs }: Pick<DurablePace, 'turnMs'>): DurableLoad {
   return {
-    measure: `workflows of ${STEPS} steps, ${UNDER_WAY} under way`,
+    measure: `workflows of ${STEPS} steps, ${UNDER_WAY} in flight`,
     unit: 'steps/s',
     turn: (side) => rateOf(() => side.workflow(), { ms: turnMs, each: STEPS }),
   };
@@ -37,7 +37,7 @@ function manyWorkflows({ turnMs }: Pick<DurablePace, 'turnMs'>): DurableLoad {
 function manyRequests({ turnMs }: Pick<DurablePace, 'turnMs'>, size: ActorSize = 'small'): DurableLoad {
   const context = size === 'small' ? '' : ` with ${CONTEXT_BYTES[size] / 1_000} KB of context`;
   return {
-    measure: `requests to ${INSTANCES} statecharts${context}, ${UNDER_WAY} under way`,
+    measure: `requests to ${INSTANCES} statecharts${context}, ${UNDER_WAY} in flight`,
     unit: 'events/s',
     turn: (side) => rateOf(actorsOf(side, size).request, { ms: turnMs, each: 1 }),
   };

@@ -17,18 +17,18 @@ export interface Report {
   readonly skipped: readonly string[];
 }
 
-/** The table with which the page opens. Each row shows the first rival of its measure. */
-export function summaryOf(report: Report, shown = summaryRows): string {
+/** The README's table. Each row shows the first rival of its measure. */
+export function summaryOf(report: Report): string {
   // A development server says too little about its product to be the rival of a headline.
   const findings = published(report.findings, (rival) => rival?.includes('development server') === true);
-  const rows = shown.map(({ label, measure }) => {
+  const rows = summaryRows.map(({ label, measure }) => {
     const finding = findings.find(({ result }) => measure.test(result.measure));
     if (finding === undefined) return [label, 'not measured yet', '', ''];
     const { ours, unit, rival, rival_name: name } = finding.result;
     const other = rival === null ? '' : `${said(rival)}, ${name?.split(' ')[0] ?? ''}`;
     return [label, `${said(ours)} ${unit}`, other, ratioOf(finding)];
   });
-  return [tableOf(['load', 'Conclave', 'rival', 'ratio'], rows), originOf(report)].join('\n\n');
+  return [tableOf(['measure', 'Conclave', 'compared with', 'ratio'], rows), originOf(report)].join('\n\n');
 }
 
 /** The table of rows that have one to themselves, such as `actors`. The report must have only their findings. */

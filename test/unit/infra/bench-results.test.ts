@@ -62,7 +62,7 @@ it('publishes only a complete run', () => {
 
 it('publishes the summary from a run of its rows, at full length and with all rivals', () => {
   const summary = selectionOf(['--rows', 'summary,crossings']);
-  expect(summary).toMatchObject({ hasSummary: true, hasActors: false, isComplete: false });
+  expect(summary).toMatchObject({ hasSummary: true, hasActors: true, isComplete: false });
   expect(selectionOf(['--rows', 'actors'])).toMatchObject({ hasSummary: false, hasActors: true });
   expect(summary.rows).toEqual(new Set([...summaryRows.map(({ row }) => row), 'crossings']));
   for (const less of [['--short'], ['--with', 'restate'], ['--rounds', '1'], ['--rows', 'batches']])
@@ -98,7 +98,7 @@ it('shows targets and the previous release in the output, and not on the page', 
 
 it('keeps a row of the summary that has no rival, or no figure', () => {
   expect(bodyOf(summaryOf(report)).slice(0, 3)).toEqual([
-    '| small tasks, in batches | 200 tasks/s | 100, other | 2 (2–3) |',
+    '| small tasks, submitted in batches | 200 tasks/s | 100, other | 2 (2–3) |',
     '| tasks with payloads of 10 KB | 200 tasks/s |  |  |',
     '| workflow steps | not measured yet |  |  |',
   ]);
@@ -106,7 +106,7 @@ it('keeps a row of the summary that has no rival, or no figure', () => {
 
 it('gives a development server its rows on the page, but none in the summary', () => {
   const name = 'Temporal 1 with activities, on its development server';
-  const measure = 'workflows of 5 steps, 200 under way';
+  const measure = 'workflows of 5 steps, 200 in flight';
   const own = { ...report, findings: [findingOf({ ...measured, measure, rival: { ...rival, name } })] };
   expect(pageOf(own)).toContain(name);
   expect(bodyOf(summaryOf(own))).toContain('| workflow steps | 200 tasks/s |  |  |');
@@ -130,14 +130,15 @@ it('has a table for a near leader, which only a run of both layouts replaces', (
   expect(selectionOf(['--rows', 'near-leader']).hasNear).toBe(false);
 });
 
-it('has a place for the summary in the README', () => {
+it('has the summary in the README', () => {
   expect(withSection(textOf('README.md'), 'summary', 'new table')).toContain('new table');
+  const [, table] = textOf('README.md').split('<!-- make bench:');
+  const labels = bodyOf(table).map((line) => line.split('|')[1].trim());
+  expect(labels).toEqual(summaryRows.map(({ label }) => label));
 });
 
-it('has a page that opens with the summary, and names every row and contestant', () => {
+it('has a page that names every row and contestant', () => {
   const page = textOf('docs/internals/performance.md');
-  const labels = bodyOf(page.split('\n## ')[0]).map((line) => line.split('|')[1].trim());
-  expect(labels).toEqual(summaryRows.map(({ label }) => label));
   for (const name of [...rows, ...contestants]) expect(page).toContain(`\`${name}\``);
 });
 
