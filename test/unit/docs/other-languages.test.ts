@@ -18,7 +18,7 @@ const blocks = blocksByHeading(page + textOf('docs/reference/agent-features.md')
 const examples: Readonly<Record<string, readonly TSchema[]>> = {
   '1. Join': [JoinSchema],
   '2. Send heartbeats': [HeartbeatSchema],
-  '3. Answer your inbox, then work': [InboxSchema, InboxReplySchema],
+  '3. Reply to your inbox, then work': [InboxSchema, InboxReplySchema],
   '4. Report': [ReportSchema, ReportReplySchema],
   Vote: [BallotSchema],
   '5. When you are refused': [ProblemSchema],
