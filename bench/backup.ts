@@ -1,6 +1,6 @@
 /**
  * Time and peak memory of `conclave backup` and `conclave restore` for a fleet of 1 GiB, beside those of the `nats` command for the same
- * three streams. docs/internals/performance.md has the results. It reads the memory from /proc, so it needs Linux.
+ * three streams. It reads the memory from /proc, so it needs Linux.
  */
 import { joinFleet, startPrivateServer } from 'conclave';
 import { spawn, spawnSync } from 'node:child_process';

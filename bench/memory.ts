@@ -1,6 +1,6 @@
 /**
  * Peak memory of a fleet that is as full as its settings allow, for several kinds of payload: of the leader, a standby, an HTTP
- * server, and an agent that starts from a snapshot. docs/internals/performance.md has the results.
+ * server, and an agent that starts from a snapshot.
  *
  * `KEPT_MIB` sets `keptBytesMax`. `LIMIT_MIB` gives each process half of that as its heap, as Node does in a container.
  * Arguments name the rows; default: the payloads. `machines` and `conversations` are idle fleets, whose size `SCALE` multiplies.

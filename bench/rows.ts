@@ -81,7 +81,7 @@ export const summaryRows: readonly SummaryRow[] = [
   {
     label: 'latency of a five-step workflow, with a network delay of 1 ms',
     row: 'network',
-    measure: /^one such workflow.* each way, with \d+ agents$/,
+    measure: /^one five-step workflow.* each way, with \d+ agents$/,
   },
   { label: 'fail-over after the leader is killed', row: 'fail-over', measure: /^leader killed.* median/ },
   { label: 'fail-over after the leader freezes', row: 'frozen', measure: /^leader frozen.* assigned a task/ },

@@ -40,7 +40,7 @@ export async function largePayloadOf(
   await connection.close();
   return [
     findingOf({
-      measure: 'a task with a payload of 20 MB, beside putting and getting it',
+      measure: 'a task with a payload of 20 MB, compared with a put and a get',
       unit: 'ms',
       ours: found.get('ours') ?? [],
       rival: { name: RIVAL, values: found.get(RIVAL) ?? [] },

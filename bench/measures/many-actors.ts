@@ -60,13 +60,13 @@ export async function idleMachinesOf(sides: DurableSides, pace: Pace): Promise<F
   const what = `requests to ${pace.actors} idle statecharts`;
   const inTurn = await rate({ what, order: 'inTurn', besideRestate: atLeast(1.2) });
   const alone = await compare(ours, pace, {
-    measure: 'one request alone to such a statechart, median',
+    measure: 'one request alone to an idle statechart, median',
     unit: 'ms',
     turn: (side) => medianOf(visitsOf(side).inTurn, Math.ceil(pace.tasksInTurn / 2)),
     beside: [restate, ...releases].map((rival) => ({ rival })),
   });
   const idle = findingOf({
-    measure: 'shortest time between two requests to such a statechart',
+    measure: 'shortest time between two requests to an idle statechart',
     unit: 's',
     ours: [visitsOf(ours).idleMsMin / 1_000],
     target: { of: 'ours', is: 'at least', value: IDLE_SECONDS_MIN },

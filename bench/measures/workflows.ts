@@ -45,7 +45,7 @@ function manyRequests({ turnMs }: Pick<DurablePace, 'turnMs'>, size: ActorSize =
 
 export function loneWorkflow({ tasksInTurn }: DurablePace): DurableLoad {
   return {
-    measure: 'one such workflow alone, median',
+    measure: 'one five-step workflow alone, median',
     unit: 'ms',
     turn: (side) => medianOf(() => side.workflow(), Math.ceil(tasksInTurn / STEPS)),
   };
