@@ -1,6 +1,6 @@
 /**
  * Measures the archive on a real server. Arguments name the rows; default: all but `keys-paced`, which takes 75 minutes. `SCALE`
- * multiplies the counts and the limits, and only 1 measures the default settings. docs/internals/performance.md describes the rows.
+ * multiplies the counts and the limits, and only 1 measures the default settings. The files in `archived/` describe the rows.
  */
 import { measureHistory, historyRows } from './archived/history.ts';
 import { measureKeys, measurePacedKeys } from './archived/keys.ts';
