@@ -40,7 +40,7 @@ async function populate(sides: DurableSides, pace: Pace, kind: ActorKind) {
     // Creating an actor runs other code than waking it.
     for (const side of allOf(sides)) await callsWithin(pace.warmMs, visitsOf(side)[order]);
     const findings = await compare(sides.ours, pace, {
-      measure: `${what} ${order === 'inTurn' ? 'in turn' : 'in random order'}, ${UNDER_WAY} under way`,
+      measure: `${what} ${order === 'inTurn' ? 'in turn' : 'in random order'}, ${UNDER_WAY} in flight`,
       unit: kind === 'methods' ? 'calls/s' : 'events/s',
       turn: (side) => rateOf(visitsOf(side)[order], { ms: pace.turnMs, each: 1 }),
       beside: [
@@ -60,13 +60,13 @@ export async function idleMachinesOf(sides: DurableSides, pace: Pace): Promise<F
   const what = `requests to ${pace.actors} idle statecharts`;
   const inTurn = await rate({ what, order: 'inTurn', besideRestate: atLeast(1.2) });
   const alone = await compare(ours, pace, {
-    measure: 'one request alone to such a statechart, median',
+    measure: 'one request alone to an idle statechart, median',
     unit: 'ms',
     turn: (side) => medianOf(visitsOf(side).inTurn, Math.ceil(pace.tasksInTurn / 2)),
     beside: [restate, ...releases].map((rival) => ({ rival })),
   });
   const idle = findingOf({
-    measure: 'shortest time between two requests to such a statechart',
+    measure: 'shortest time between two requests to an idle statechart',
     unit: 's',
     ours: [visitsOf(ours).idleMsMin / 1_000],
     target: { of: 'ours', is: 'at least', value: IDLE_SECONDS_MIN },
