@@ -2,13 +2,48 @@
 import type { Command, Option } from 'commander';
 import { programOf } from '../src/cli/command-line.ts';
 import { exitCodeMeanings, exitCodeOf } from '../src/cli/exit-codes.ts';
+import { keyOfOption } from '../src/cli/input/shared-options.ts';
+import { taskFilterNames } from '../src/domain/tasks/filters.ts';
+import { optionFieldsFor } from '../src/domain/tasks/option-fields.ts';
+import { kebabCase } from '../src/lib/snake-case.ts';
 
 /** A command that shares this many options with an earlier one refers to that one. */
 const SHARED_MIN = 3;
+const REPEATED = '; may be repeated';
+
+/** Options that another page describes. `nameOf` returns the name that an option has there, if it is one of them. */
+interface Elsewhere {
+  readonly introduction: string;
+  readonly nameOf: (option: Option) => string | undefined;
+}
+
+const configurationKeys: Elsewhere = {
+  introduction: 'These options set [configuration keys](configuration.md#keys)',
+  nameOf: (option) => keyOfOption.get(option),
+};
+
+const elsewhere: Readonly<Record<string, Elsewhere>> = {
+  agent: configurationKeys,
+  serve: configurationKeys,
+  submit: {
+    introduction: 'These options set [task options](sdk/client.md#a-task-to-submit)',
+    nameOf: (option) => {
+      const field = optionFieldsFor('command').find(({ flag }) => flag === flagOf(option));
+      return field?.part === undefined ? field?.option : `${field.option}.${field.part}`;
+    },
+  },
+  tasks: {
+    introduction: 'These options are fields of the [task filter](sdk/client.md#task-filter)',
+    // The command has a syntax of its own for `where`.
+    nameOf: (option) =>
+      taskFilterNames.find((name) => name !== 'where' && kebabCase(name) === flagOf(option)),
+  },
+};
 
 export function commandReference(): string {
   const program = programOf(false);
   const listed = new Map<string, string[]>();
+  const login = program.options.filter((option) => !isUngrouped(option));
   const groups = new Set(program.commands.map((command) => command.helpGroup()));
   const sections = [...groups].flatMap((group) => [
     `## ${group.replace(/:$/, '')}`,
@@ -23,10 +58,11 @@ export function commandReference(): string {
     program.options.filter(isUngrouped).map(optionItem).join('\n'),
     '### NATS login',
     'These work like the options of the `nats` command. See [Logging in](configuration.md#logging-in).',
-    program.options
-      .filter((option) => !isUngrouped(option))
+    login
+      .filter((option) => !keyOfOption.has(option))
       .map(optionItem)
       .join('\n'),
+    linkedOptions(login, configurationKeys),
     ...sections,
   ].join('\n\n');
 }
@@ -40,7 +76,10 @@ function exitCodeRows(): string[] {
 
 /** Adds the command's options to `listed`. */
 function sectionOf(command: Command, listed: Map<string, string[]>): string[] {
-  const all = command.options.filter((option) => isUngrouped(option) && !option.hidden).map(optionItem);
+  const options = command.options.filter((option) => isUngrouped(option) && !option.hidden);
+  const other = elsewhere[command.name()];
+  const all = options.map(optionItem);
+  const own = options.filter((option) => other?.nameOf(option) === undefined).map(optionItem);
   const [like] = [...listed]
     .map(([name, items]) => ({ name, items, shared: items.filter((item) => all.includes(item)) }))
     .filter(({ shared }) => shared.length >= SHARED_MIN)
@@ -53,9 +92,28 @@ function sectionOf(command: Command, listed: Map<string, string[]>): string[] {
   return [
     `### ${command.name()}`,
     `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.`,
-    [...positionals, ...all.filter((item) => like?.shared.includes(item) !== true)].join('\n'),
+    [...positionals, ...own.filter((item) => like?.shared.includes(item) !== true)].join('\n'),
+    other === undefined ? '' : linkedOptions(options, other),
     like === undefined ? '' : referenceTo(like.name, like.items, like.shared),
   ].filter((block) => block !== '');
+}
+
+/** Lists the options that another page describes, each with its name there unless the flag spells it. */
+function linkedOptions(options: readonly Option[], { introduction, nameOf }: Elsewhere): string {
+  const items = options.flatMap((option) => {
+    const name = nameOf(option);
+    if (name === undefined) return [];
+    return `\`${syntaxOf(option)}\`${kebabCase(name) === flagOf(option) ? '' : ` (\`${name}\`)`}`;
+  });
+  return `${introduction}: ${items.join(', ')}.`;
+}
+
+function flagOf(option: Option): string {
+  return option.name().replace(/^no-/, '');
+}
+
+function syntaxOf({ flags, description }: Option): string {
+  return description.includes(REPEATED) ? `${flags}...` : flags;
 }
 
 /** Names the options that are shared, or the others if those are fewer. */
@@ -81,8 +139,7 @@ function optionItem(option: Option): string {
     ...(typeof fallback === 'string' || typeof fallback === 'number' ? [`default: ${fallback}`] : []),
   ];
   const suffix = notes.length === 0 ? '' : ` (${notes.join('; ')})`;
-  const meaning = option.description.replace('; may be repeated', '');
-  return `- \`${option.flags}${meaning === option.description ? '' : '...'}\`: ${prose(meaning + suffix)}`;
+  return `- \`${syntaxOf(option)}\`: ${prose(option.description.replace(REPEATED, '') + suffix)}`;
 }
 
 /** Escapes what Markdown would read as emphasis or HTML, except in code spans. */

@@ -69,6 +69,16 @@ INTERNAL = {
     "FakeContext": "write set_progress set_index save before_successor refuse perform",
     "Handler": "*",
 }
+#: Classes whose fields are those of a section of the SDK's page on clients: its heading, and the fields that differ.
+_LIKE_TYPESCRIPT = {
+    "ConnectOptions": ("Options of connectFleet", "creds nkey encryption_keys"),
+    "TaskOptions": ("A task to submit", "backoff daemon run_at"),
+    "ScheduleOptions": ("Schedule", ""),
+    "RecipientFilter": ("Task filter", "where"),
+    "TaskFilter": ("Task filter", ""),
+    "SendManyOptions": ("Options of sendMany", ""),
+    "ProposalOptions": ("A proposal", "proposer choices"),
+}
 #: The modules from which users import, besides `conclave`.
 _OWN_IMPORTS = ("blocking", "testing")
 #: By heading, the module that has the flags.
@@ -79,6 +89,7 @@ _INTRODUCTION = """
 The reference of the Python package `conclave`. [The guide](../guides/python.md) explains how to use it.
 
 Options are keyword arguments. Where a signature ends with `**options` or `**filter`, the linked section lists them.
+Some options link to their description for TypeScript. There, a name is in camelCase, and a duration's name ends in `Ms`.
 The signatures leave out annotations and overloads, which your editor shows. The examples are parts of
 `examples/python/api.py`, which also defines the names that they use.
 """
@@ -136,6 +147,9 @@ class _Writer:
     def __init__(self) -> None:
         self.entries = {each.heading: each for each in _entries()}
         self.examples = examples()
+        self._page = ""
+        #: By the text of a parameter's item, the link to the function that has it first.
+        self._first_with: dict[str, str] = {}
 
     def link(self, heading: str, folder: str = "") -> str:
         return f"[`{heading}`]({folder}{self.entries[heading].page}.md#{heading.lower().replace('.', '')})"
@@ -153,7 +167,7 @@ class _Writer:
         return f"- **`{name}`**{f' ({self._type(annotation)})' if is_telling else ''}: {text}"
 
     def section(self, entry: _Entry) -> Iterator[str]:
-        node, heading = entry.node, entry.heading
+        node, heading, self._page = entry.node, entry.heading, entry.page
         yield f"## {heading}"
         if isinstance(node, ast.ClassDef):
             yield from self._class(entry.module, node, heading)
@@ -168,7 +182,7 @@ class _Writer:
         bases = [_code(each).split("[")[0] for each in node.bases]
         if links := [self.link(each) for each in bases if each in self.entries]:
             is_options = any(each.arg == "total" for each in node.keywords)
-            yield f"It {'also has the fields of' if is_options else 'is a subclass of'} {' and '.join(links)}."
+            yield f"{'It also has the fields of' if is_options else 'Extends'} {' and '.join(links)}."
         if (internal := INTERNAL.get(node.name, "").split()) == ["*"]:
             return
         body = [*(each for base in bases if base.startswith("_") for each in module.nodes[base].body), *node.body]
@@ -179,9 +193,13 @@ class _Writer:
             if ast.get_docstring(constructor):
                 yield from self._function(constructor, heading)
         public = {name: each for name, each in members.items() if name and name[0] != "_" and name not in internal}
-        fields, methods = [], []
+        fields, methods, linked = [], [], []
+        section, differing = _LIKE_TYPESCRIPT.get(heading, ("", ""))
         for name, each in public.items():
-            if _has_decorator(each, "property"):
+            if section and name not in differing.split() and _is_in_section(name, section):
+                _required(module.comment_of(each), f"{heading}.{name}")
+                linked.append(f"`{name}` ({self._type(each.annotation)})")
+            elif _has_decorator(each, "property"):
                 fields.append(
                     self._item(name, each.returns, " ".join((ast.get_docstring(each) or "").split()), heading)
                 )
@@ -192,6 +210,8 @@ class _Writer:
         if fields and constructor:
             yield "Attributes:"
         yield "\n".join(fields)
+        if linked:
+            yield f"As [in TypeScript](../sdk/client.md#{section.lower().replace(' ', '-')}): {', '.join(linked)}."
         yield from methods
 
     def _function(self, node: _Function, heading: str) -> Iterator[str]:
@@ -199,23 +219,38 @@ class _Writer:
         found = re.findall(r"^ {4}(\w+): (.*(?:\n {8}.*)*)", listed, re.M)
         described = {name: " ".join(words.split()) for name, words in found}
         if not _has_decorator(node, "fixture"):
-            yield f"```python\n{_signature(node, heading)}\n```"
+            signature = _signature(node, heading)
+            yield f"```python\n{signature}\n```" if "\n" in signature else f"`{signature}`"
         yield text
-        arguments, items = node.args, []
+        arguments, items, repeated = node.args, [], {}
+        here = f"[`{heading}`]({self._page}.md#{heading.lower().replace('.', '')})"
         for each in [*arguments.posonlyargs, *arguments.args, *arguments.kwonlyargs]:
             if each.arg in described or each in arguments.kwonlyargs:
-                items.append(self._item(each.arg, each.annotation, described.pop(each.arg, None), heading))
+                item = self._item(each.arg, each.annotation, described.pop(each.arg, None), heading)
+                if (first := self._first_with.setdefault(item, here)) == here:
+                    items.append(item)
+                else:
+                    repeated.setdefault(first, []).append(f"**`{each.arg}`**")
+        items += (f"- {', '.join(names)}: As for {first}." for first, names in repeated.items())
         if described:
             raise ValueError(f"{heading} has no parameter {', '.join(described)}")
         if arguments.kwarg and (unpacked := re.match(r"Unpack\[(\w+)", _code(arguments.kwarg.annotation))):
             items.append(f"- **`**{arguments.kwarg.arg}`**: See {self.link(unpacked[1])}.")
         yield "\n".join(items)
         if example := self.examples.pop(heading, None):
-            yield f"Example:\n\n```python\n{example}\n```"
+            yield f"```python\n{example}\n```"
 
 
 def _code(node: ast.AST) -> str:
     return ast.unparse(node).replace("'", '"')
+
+
+def _is_in_section(name: str, section: str) -> bool:
+    """Whether the SDK's page on clients lists the field in that section, under its name in TypeScript."""
+    page = (ROOT / "docs/reference/sdk/client.md").read_text()
+    text = page.split(f"\n## {section}\n")[1].split("\n## ")[0]
+    camel = re.sub(r"_(\w)", lambda found: found[1].upper(), name)
+    return re.search(rf"^- \*\*`{camel}(Ms)?\??`", text, re.M) is not None
 
 
 def _has_decorator(node: ast.stmt, end: str) -> bool:

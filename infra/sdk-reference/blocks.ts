@@ -11,7 +11,7 @@ export function paragraphs(...blocks: readonly string[]): string {
 /** The types that a field's meaning implies. */
 const evident = /^(string(\[])?|number|boolean|unknown|AbortSignal)( \| (null|undefined))?$/;
 
-/** It leaves out the fields that no program should give. */
+/** It leaves out the fields that no program should set. Fields with neither a type nor a comment share the first line. */
 export function fieldList(fields: readonly (readonly [string, readonly MemberDeclaration[]])[]): string {
   const items = fields.flatMap(([name, declarations]) => {
     const member = mostSpecific(declarations);
@@ -21,7 +21,12 @@ export function fieldList(fields: readonly (readonly [string, readonly MemberDec
     if (meaning.startsWith('Internal:')) return [];
     return `- **\`${labelOf(name, member)}\`**${type}${meaning === '' ? '' : `: ${meaning}`}`;
   });
-  return items.join('\n');
+  const bare = items.filter((item) => item.endsWith('`**'));
+  const described = items.filter((item) => !bare.includes(item));
+  return [
+    ...(bare.length === 0 ? [] : [`- ${bare.map((item) => item.slice(2)).join(', ')}`]),
+    ...described,
+  ].join('\n');
 }
 
 /** Of overloads, and of a getter and its setter, only one has a doc comment. */

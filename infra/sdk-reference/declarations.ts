@@ -6,7 +6,7 @@ import ts from 'typescript';
 export type TypeDeclaration = ts.InterfaceDeclaration | ts.ClassDeclaration | ts.TypeAliasDeclaration;
 export type MemberDeclaration = ts.TypeElement | ts.ClassElement;
 
-const root = join(import.meta.dirname, '..', '..');
+export const root: string = join(import.meta.dirname, '..', '..');
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   exports: Record<string, { 'conclave-source'?: string }>;
 };
@@ -18,7 +18,7 @@ const entryFiles = new Map<string, string>(
       : [[`conclave${path.slice(1)}`, join(root, source)] as const],
   ),
 );
-const program = ts.createProgram([...entryFiles.values()], {
+export const program: ts.Program = ts.createProgram([...entryFiles.values()], {
   module: ts.ModuleKind.NodeNext,
   strict: true,
   types: [],
@@ -107,10 +107,16 @@ export function docOf(node: ts.Node): string {
   return shortened(`${ts.getTextOfJSDocComment(doc?.comment) ?? ''}${note}`);
 }
 
-/** A doc comment without what only a hover needs: its examples, the call with which it begins, and "Default none." */
+/** The code block in a doc comment, with its fences. Empty if there is none. */
+export function exampleOf(node: ts.Node): string {
+  const [doc] = ts.getJSDocCommentsAndTags(node).filter(ts.isJSDoc);
+  return /```.*?```/s.exec(ts.getTextOfJSDocComment(doc?.comment) ?? '')?.[0] ?? '';
+}
+
+/** A doc comment without its example, the call with which it begins, and what the `?` of an optional field says already. */
 export function shortened(doc: string): string {
   return doc
-    .replaceAll(/\s*(```.*?```|Default\s+none\.)/gs, '')
+    .replaceAll(/\s*(```.*?```|Default\s+none\.|Absent\s+if\s+there\s+(are|is|were)\s+none\.)/gs, '')
     .replace(/^`\w+\([\w, ]*\)`\s+(\w)/, (_, letter: string) => letter.toUpperCase())
     .trim();
 }

@@ -1,6 +1,7 @@
 /** Links each of the package's types to the section that describes it. */
 import { referencePages } from './contents.ts';
 import { typeNamed, type TypeDeclaration } from './declarations.ts';
+import { views } from './view-contents.ts';
 
 /** Code with links in it. */
 export type LinkedCode = readonly (string | { readonly text: string; readonly target: string })[];
@@ -33,6 +34,7 @@ for (const { file, sections } of referencePages)
   for (const { heading, types = [] } of sections)
     for (const type of types.filter((name) => !fragments.has(name)).map(typeNamed))
       if (!targets.has(type)) targets.set(type, `${file}#${anchorOf(heading)}`);
+for (const { name } of views) targets.set(typeNamed(name), `views.md#${anchorOf(name)}`);
 
 /** Undefined for a type without a section. */
 export function targetOf(type: TypeDeclaration): string | undefined {

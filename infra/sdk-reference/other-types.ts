@@ -2,11 +2,11 @@
 import { fieldList, paragraphs } from './blocks.ts';
 import { basesOf, docOf, entryPoints, exportedTypes, membersOf } from './declarations.ts';
 import { inline, targetOf } from './links.ts';
-import { aliasCode, typeCode } from './type-text.ts';
+import { aliasCode, plainText, typeCode } from './type-text.ts';
 
 /** The types that a program fills in or calls, and whose fields are therefore listed. */
 const withFields =
-  /^(?!Reminder).*Options$|^(Approval|Fake\w+|HttpServer|Pace|PrivateServer|SimulatedUserStream|TokenEntry|ToolStep)$/;
+  /^(?!Reminder).*Options$|^(Approval|AskResult|Fake\w+|HttpServer|MintedToken|Pace|PrivateServer|Submitter|SimulatedUserStream|TokenEntry|ToolStep)$/;
 /** The other types of `conclave/testing` are the insides of a simulation. */
 const ofTests = /^(Fake\w+|Pace|SimulatedUserStream|TroubleOptions)$/;
 
@@ -18,7 +18,7 @@ export function otherTypesPage(): string {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return paragraphs(
     '# SDK: Other types',
-    'The exported types that have no section in the [SDK reference](../sdk.md). Your editor shows their fields. The fields of the views are explained at `/docs` of an HTTP server, and most also by `conclave schema`: for `TaskView`, run `conclave schema task.reply`.',
+    'The exported types that have no section in the [SDK reference](../sdk.md). Your editor shows their definitions.',
     ...entryPoints.flatMap((entryPoint) => {
       const types = others.filter((each) => each.entryPoint === entryPoint);
       const items = types.map((type) => ({ name: `\`${type.name}\``, text: descriptionOf(type) }));
@@ -38,11 +38,15 @@ export function otherTypesPage(): string {
 
 function descriptionOf({ name, node }: (typeof exportedTypes)[number]): string {
   const alias = aliasCode(node);
+  const members = withFields.test(name) ? [...membersOf([node])] : [];
+  // Of a type that only combines others, the name says as much as its comment.
+  if (members.length === 0 && (alias === undefined || /^(Omit|Pick|Exclude)<| & /.test(plainText(alias))))
+    return '';
   // An editor shows the rest of a comment.
   const doc = withFields.test(name) ? docOf(node) : docOf(node).replace(/(?<=\.)\s+[A-Z].*/s, '');
   const summary = `${alias === undefined ? '' : `${inline(alias)}. `}${doc.replaceAll('\n', '\n  ')}`;
   if (!withFields.test(name)) return summary.trim();
   const bases = basesOf(node).map((base) => inline(typeCode(base)));
-  const fields = fieldList([...membersOf([node])]).replaceAll(/^-/gm, '  -');
+  const fields = fieldList(members).replaceAll(/^-/gm, '  -');
   return `${summary} ${bases.length === 0 ? '' : `Extends ${bases.join(', ')}.`}\n${fields}`.trimEnd();
 }

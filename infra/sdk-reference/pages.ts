@@ -4,6 +4,7 @@ import { fieldList, firstDocOf, paragraphs } from './blocks.ts';
 import { referencePages, type ReferencePage, type ReferenceSection } from './contents.ts';
 import {
   basesOf,
+  exampleOf,
   exportOf,
   isExported,
   isPublic,
@@ -17,10 +18,12 @@ import {
 import { anchorOf, inline } from './links.ts';
 import { otherTypesPage } from './other-types.ts';
 import { parametersCode, plainText, typeCode } from './type-text.ts';
+import { viewsPage } from './views.ts';
 
 /** Maps each file of docs/reference/sdk to its Markdown. Throws if a doc comment is missing. */
 export function sdkPages(): Map<string, string> {
   const pages = new Map(referencePages.map((page) => [page.file, pageText(page)]));
+  pages.set('views.md', viewsPage());
   pages.set('types.md', otherTypesPage());
   return new Map([...pages].map(([file, text]) => [file, `${text.replaceAll(`](${file}#`, '](#')}\n`]));
 }
@@ -64,11 +67,9 @@ function sectionText(section: ReferenceSection, entryPoint: string): string {
     fieldList(fields),
     ...functions.map((name) => {
       const all = exportOf(entryPoint, name).declarations ?? [];
-      return callText(name, all.slice(0, 1).flatMap(overloadsOf), firstDocOf(all));
+      return callText(name, all.slice(0, 1).flatMap(overloadsOf), all);
     }),
-    ...methods.map(([name, all]) =>
-      callText(`${as ?? ''}.${name}`, overloadsOf(mostSpecific(all)), firstDocOf(all)),
-    ),
+    ...methods.map(([name, all]) => callText(`${as ?? ''}.${name}`, overloadsOf(mostSpecific(all)), all)),
   );
 }
 
@@ -87,7 +88,12 @@ function classText(node: ts.ClassDeclaration): string {
 }
 
 /** Overloads whose parameters have the same names share a line, which has the result of the first and the links of the last. */
-function callText(name: string, overloads: readonly ts.SignatureDeclaration[], doc: string): string {
+function callText(
+  name: string,
+  overloads: readonly ts.SignatureDeclaration[],
+  declarations: readonly ts.Node[],
+): string {
+  const doc = firstDocOf(declarations);
   if (doc === '') throw new Error(`${name} must have a doc comment`);
   const calls = new Map(overloads.map(parametersCode).map((code) => [plainText(code), code]));
   const lines = [...calls].map(([text, code]) => {
@@ -95,5 +101,5 @@ function callText(name: string, overloads: readonly ts.SignatureDeclaration[], d
     const isVoid = result === undefined || result.kind === ts.SyntaxKind.VoidKeyword;
     return inline([name, ...code, ...(isVoid ? [] : [': ', ...typeCode(result)])]);
   });
-  return paragraphs(`### ${name}`, lines.join('\\\n'), doc);
+  return paragraphs(`### ${name}`, lines.join('\\\n'), doc, ...new Set(declarations.map(exampleOf)));
 }

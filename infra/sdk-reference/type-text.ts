@@ -115,7 +115,8 @@ function referenceCode(name: ts.Node, given: readonly ts.TypeNode[] = []): Linke
   if (inlined !== undefined) return inlined;
   const text = own === undefined ? name.getText() : publicNameOf(own);
   const head = target === undefined ? text : { text, target };
-  return first === undefined || ts.isTypeLiteralNode(first) || given.length > (own === undefined ? 2 : 1)
+  const isBare = first === undefined || (own !== undefined && ts.isTypeLiteralNode(first));
+  return isBare || given.length > (own === undefined ? 2 : 1)
     ? [head]
     : [head, '<', ...joined(given.map(typeCode), ', '), '>'];
 }

@@ -81,7 +81,7 @@ const loginOptions: readonly Definition[] = [
 ];
 
 /** The key that an option sets. */
-const keyOfOption = new WeakMap<Option, KeyPath>();
+export const keyOfOption: WeakMap<Option, KeyPath> = new WeakMap();
 
 /** An option bound to a key uses that key's parser. */
 function optionOf([meaning, flags, description]: Definition): Option {

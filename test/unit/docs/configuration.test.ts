@@ -11,15 +11,15 @@ import { blocksByHeading, tableRows, textOf } from '../../support/docs.ts';
 const text = textOf('docs/reference/configuration.md');
 
 test('the page documents exactly the existing keys', () => {
-  const documented = tableRows(text).filter((row) => row.length === 6);
+  const documented = tableRows(text).filter((row) => row.length === 5);
   const expected = keyPaths.filter((path) => !path.startsWith('settings.')).map(rowOf);
   expect(documented).toEqual(expected);
 });
 
 function rowOf(path: KeyPath): string[] {
-  const { shape, unit, reason } = keyAt(path);
+  const { shape, reason } = keyAt(path);
   const variables = variablesOf(path).map(({ variable }) => `\`${variable}\``);
-  return [`\`${path}\``, shape.allowed, defaultOf(path), unit, variables.join(', '), reason];
+  return [`\`${path}\``, shape.allowed, defaultOf(path), variables.join(', '), reason];
 }
 
 function defaultOf(path: KeyPath): string {

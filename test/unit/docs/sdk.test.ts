@@ -13,16 +13,17 @@ import {
   moduleOf,
   shortened,
 } from '../../../infra/sdk-reference/declarations.ts';
+import { problemsIn } from '../../../infra/sdk-reference/examples.ts';
 import { anchorOf } from '../../../infra/sdk-reference/links.ts';
 import { sdkIndex, sdkPages } from '../../../infra/sdk-reference/pages.ts';
 import { settingNotes } from '../../../src/domain/settings/setting-notes.ts';
-import { laidOut, root, textOf } from '../../support/docs.ts';
+import { blocksByHeading, laidOut, root, textOf } from '../../support/docs.ts';
 
 const folder = join(root, 'docs', 'reference', 'sdk');
 const pages = sdkPages();
 const testing = 'conclave/testing';
 
-/** The types that a program fills in or calls. What a read returns is described by its type declaration alone. */
+/** The types that a program fills in or calls. */
 const mainTypes =
   /(Options|Filter|Spec|Input|Definition|Selection|Recipient|Context|Functions|Handle|Info)$|^(Fleet|Agent|TaskType|RunningTask|Conversation|Remote(Actor|Task|Snapshot))$/;
 const sdkPage = oneLine([textOf('docs/reference/sdk.md'), ...pages.values()].join('\n'));
@@ -50,6 +51,32 @@ test('each call of a client or agent has an example', () => {
   expect(calls.filter((call) => !examples.includes(`test('${call}',`))).toEqual([]);
 });
 
+describe('the examples in doc comments', () => {
+  const examples = new Map([...pages.values()].flatMap((page) => [...blocksByHeading(page, 'ts')]));
+  const main =
+    /^((connect|lazy|join|simulate)Fleet|(define|declare)[A-Z]\w+|fleet\.(submit|named|actor|send|task|tasks|cancel|retry|schedule|propose|status)|context\.(step|sleep|call|receive|accept|ask))$/;
+
+  test('cover the main functions', () => {
+    const found = [...examples].filter(([heading]) => main.test(heading));
+    expect(found.length).toBeGreaterThan(20);
+    expect(found.filter(([, blocks]) => blocks.length === 0)).toEqual([]);
+  });
+
+  // One call, because each starts the compiler. The wrong example shows that the names have their types.
+  test('compile, unlike a wrong one', () => {
+    const wrong =
+      'await fleet.submit(scan, { path: "/etc" }).then(({ result }) => result()).then(({ lost }) => lost);';
+    expect(problemsIn([...[...examples.values()].flat(), wrong])).toEqual([
+      expect.stringMatching(/^lost: Property 'lost' does not exist/),
+    ]);
+  }, 120_000);
+});
+
+test('each type that a method of the client resolves with is linked to its fields', () => {
+  const unlinked = pages.get('client.md').matchAll(/^`(?:fleet|task)\..*Promise<([A-Z]\w+)/gm);
+  expect([...unlinked].map(([, type]) => type)).toEqual(['Result']);
+});
+
 test.each([...pages.keys()])('no two headings of %s share an anchor', (file) => {
   const anchors = [...pages.get(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading));
   expect(anchors.filter((anchor, index) => anchors.indexOf(anchor) !== index)).toEqual([]);
@@ -61,6 +88,7 @@ test.each([
   ['the signature that overrides another', 'tasks.md', '`context.sleep(name, time,`'],
   ['a link to another page', 'tasks.md', '[`proposal`](client.md#a-proposal)'],
   ['the type of an option', 'tasks.md', "**`replay?`** (`'strict' | 'lenient'`)"],
+  ['a view within a view', 'views.md', '**`attempts`** ([`AttemptView`](#attemptview)`[]`)'],
   ['the options of a type without a section', 'types.md', '**`brokenAgents?`**: '],
 ])('the reference has %s', (_, file, text) => {
   expect(oneLine(pages.get(file))).toContain(text);

@@ -1,0 +1,99 @@
+/** The page of the types that reads return. Most are described by the schemas of the wire protocol. */
+import { taskStatuses } from '../../src/domain/base/statuses.ts';
+import { fieldList, paragraphs } from './blocks.ts';
+import { membersOf, typeNamed } from './declarations.ts';
+import { anchorOf, inline, type LinkedCode } from './links.ts';
+import { views, type Schema, type View } from './view-contents.ts';
+
+/** The builders copy a schema that they wrap, so a view is recognised by its fields. */
+const viewsByFields = new Map(
+  views.flatMap(({ name, schema }) =>
+    schema === undefined ? [] : [[fieldsOf(schema).join(), name] as const],
+  ),
+);
+
+const fillers = new Set([
+  'of',
+  'the',
+  'it',
+  'its',
+  'was',
+  'when',
+  'who',
+  'whether',
+  'task',
+  'in',
+  'milliseconds',
+]);
+
+export function viewsPage(): string {
+  return paragraphs(
+    '# SDK: Views',
+    'The values that reads return. Times are in Unix milliseconds, and a name that ends in `Ms` is a duration. A field with `?` is absent where it does not apply. Braces list the fields of a nested object. An HTTP server describes those at `/docs`, and `conclave schema` prints most of them, as in `conclave schema task.reply`. [Index](../sdk.md).',
+    ...views.map((view) => paragraphs(`## ${view.name}`, view.about, listOf(view))),
+    '## TaskStatus',
+    `One of ${taskStatuses.map((status) => `\`${status}\``).join(', ')}.`,
+  );
+}
+
+function listOf(view: View): string {
+  const { name, schema, types = [name] } = view;
+  return schema === undefined ? fieldList([...membersOf(types.map(typeNamed))]) : schemaList(view, schema);
+}
+
+/** Fields whose description only repeats their name share the first line. */
+function schemaList({ name: view, without = [] }: View, schema: Schema): string {
+  const fields = Object.entries(schema.properties ?? {}).filter(([name]) => !without.includes(name));
+  const evident = fields.filter(
+    ([name, field]) => codeOf(field).length === 0 && isEvident(field.description ?? '', `${view} ${name}`),
+  );
+  const items = fields
+    .filter((each) => !evident.includes(each))
+    .map(([name, field]) => {
+      const code = codeOf(field);
+      const type = code.length === 0 ? '' : ` (${inline(code)})`;
+      const description = field.description ?? '';
+      return `- **\`${labelOf(name, schema)}\`**${type}${isEvident(description, name) ? '' : `: ${sentenceOf(description)}`}`;
+    });
+  const names = evident.map(([name]) => `**\`${labelOf(name, schema)}\`**`);
+  return [...(names.length === 0 ? [] : [`- ${names.join(', ')}`]), ...items].join('\n');
+}
+
+function isEvident(description: string, names: string): boolean {
+  const words = description.toLowerCase().split(' ');
+  return words.every((word) => fillers.has(word) || names.toLowerCase().includes(word));
+}
+
+/** Empty for a type that the field's meaning implies. */
+function codeOf(schema: Schema): LinkedCode {
+  if (schema.enum?.join() === taskStatuses.join()) return [{ text: 'TaskStatus', target: '#taskstatus' }];
+  if (schema.enum !== undefined) return [schema.enum.map((value) => `'${String(value)}'`).join(' | ')];
+  if (schema.items !== undefined) return followed(codeOf(schema.items), '[]');
+  const [first, second] = schema.anyOf ?? [];
+  if (first !== undefined) return followed(codeOf(first), second?.type === 'null' ? ' | null' : '');
+  const fields = fieldsOf(schema);
+  const view = viewsByFields.get(fields.join());
+  if (view !== undefined) return [{ text: view, target: `#${anchorOf(view)}` }];
+  return fields.length === 0 ? [] : [`{ ${fields.map((name) => labelOf(name, schema)).join(', ')} }`];
+}
+
+function followed(code: LinkedCode, suffix: string): LinkedCode {
+  return code.length === 0 ? code : [...code, suffix];
+}
+
+function fieldsOf(schema: Schema): string[] {
+  return Object.keys(schema.properties ?? {});
+}
+
+function labelOf(name: string, owner: Schema): string {
+  return owner.required?.includes(name) === true ? name : `${name}?`;
+}
+
+/** A schema's description is a phrase in plain text. A field's `?` says already that it may be absent. */
+function sentenceOf(description: string): string {
+  return description
+    .replace(/; absent if (there are none|there were none|none|unknown|it is empty)$/, '')
+    .replaceAll(/`[^`]*`|[*<]/g, (found) => (found.startsWith('`') ? found : `\\${found}`))
+    .replace(/^[a-z](?!\w*[A-Z:])/, (letter) => letter.toUpperCase())
+    .replace(/\.?$/, '.');
+}
