@@ -40,4 +40,3 @@ export declare function countFiles(path: string): Promise<number>;
 export declare function charge(cart: string, idempotencyKey: string): Promise<string>;
 export declare function reserve(cart: string, idempotencyKey: string): Promise<void>;
 export declare function release(cart: string): Promise<void>;
-export declare function fetchToken(): Promise<string>;

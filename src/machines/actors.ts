@@ -42,7 +42,7 @@ export interface VoteOutput {
   readonly id: string;
   readonly status: 'approved';
   readonly approved: true;
-  /** The one of the `choices` that reached `needs`. */
+  /** The choice that got at least `needs` votes. */
   readonly choice?: string;
 }
 
@@ -58,8 +58,12 @@ type InputOf<Type> = Type extends TaskType<infer Input, unknown, unknown, unknow
 type ResultOf<Type> = Type extends TaskType<unknown, unknown, unknown, infer Result> ? Result : unknown;
 
 /**
- * An actor that runs as a child task, on any agent. `type` comes from `defineTask` or `defineMachine`, or is a type's name. The
- * actor's input is the payload, and its output is the result. `options` are the task's, or a function of the input that returns them.
+ * Returns an XState actor that runs as a child task, on any agent. `type` comes from `defineTask` or `defineMachine`, or is a type's name.
+ * The actor's input is the payload, and its output is the result. `options` are the task's, or a function of the input that returns them.
+ *
+ * ```ts
+ * setup({ actors: { scan: fromTask(scan, { maxRetries: 5 }) } });
+ * ```
  */
 export function fromTask<Type extends TaskType | string>(
   type: Type,
@@ -72,7 +76,10 @@ export function fromTask<Type extends TaskType | string>(
   return logicOf({ kind: 'task', type: taskTypeOf(type), optionsFor });
 }
 
-/** An actor that opens a vote, with the proposal as its input. An approval is `onDone`; any other decision is `onError`. */
+/**
+ * Returns an XState actor that opens a vote, with the proposal as its input. An approval triggers `onDone`, and any other decision
+ * `onError`.
+ */
 export function fromVote(): FleetActor<ProposalInput, VoteOutput> {
   return logicOf({ kind: 'vote' });
 }
@@ -117,8 +124,8 @@ export function isAddress(value: unknown): value is TaskAddress {
 }
 
 /**
- * The instance of this type and name, as a target for XState's `sendTo`. With `orStart`, a message starts it with that input if it is
- * not open. Only the machine that calls `named` can start it: an address that arrives in an input, event or result loses `orStart`.
+ * Returns the instance of this type and name, as a target for XState's `sendTo`. If no such instance is open, a message starts one with
+ * `orStart` as its input. A reference loses its `orStart` when it is passed on in an input, event or result.
  */
 export function named<Type extends TaskType | string>(
   type: Type,

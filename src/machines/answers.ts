@@ -8,8 +8,9 @@ import type { StepEffect } from './effects.ts';
 import { unsupported } from './unsupported.ts';
 
 /**
- * An action for `setup({ actions: { reply } })`. Its `params` become the `answer` of the `request` that has sent the current event. The
- * first answer to an event counts. For any other event, and in a live XState actor, it does nothing. Throws `INVALID` if the value cannot be sent.
+ * An action for `setup({ actions: { reply } })`. Its `params` become the `answer` of the `request` that has sent the current event. Only
+ * the first reply counts. The action does nothing if the event is not a request, or in a live XState actor. Throws `INVALID` if the value
+ * cannot be sent.
  */
 export function reply(_: unknown, value: object | string | number | boolean | null): void {
   addEffect({ kind: 'answer', answer: { value: asSent(value, 'answer') } });
@@ -35,6 +36,6 @@ export function answerAmong(
   if (first === undefined) return undefined;
   if (isDeclared) return { number, ...first.answer };
   throw unsupported(
-    "an action gives an answer, for which no caller waits: list reply or reject in setup({ actions }) of the instance's own machine",
+    "an action replies, for which no caller waits: list reply or reject in setup({ actions }) of the instance's own machine",
   );
 }

@@ -20,9 +20,12 @@ export interface OldInstance {
   readonly context: Readonly<Record<string, unknown>>;
   /** For each history state by id, the states that it restores. */
   readonly historyValue: NonNullable<PersistedState['historyValue']>;
-  /** The pending timers. Keep a deadline by changing the timer's `id`; remove the timer to start its `after` again. */
+  /** The pending timers. To keep the deadline of a renamed timer, change its `id`. To restart its `after`, remove the timer. */
   readonly timers: readonly StoredTimer[];
-  /** The actors of the whole tree, each child machine with its `state`. Keep one running by changing its `id` or `src`; remove it to cancel it and start its `invoke` again. */
+  /**
+   * The actors of the whole tree, each child machine with its `state`. To keep a renamed actor running, change its `id` or `src`. To
+   * cancel an actor and restart its `invoke`, remove it.
+   */
   readonly actors: readonly StoredActor[];
 }
 
@@ -58,8 +61,8 @@ export interface ChartSettings {
 /** The options of the task in which a promise, callback or observable runs. */
 export type ActorOptions = Pick<TaskOptions, (typeof actorOptionNames)[number]> & {
   /**
-   * Whether the actor is cancelled when the instance begins to clean up. It is the only option for a `fromTask` or `fromVote`. Default:
-   * true for those, and false for other actors.
+   * Whether the actor is cancelled when the instance begins to clean up. A `fromTask` or `fromVote` takes only this option. It defaults to
+   * true for those two, and to false for other actors.
    */
   readonly cancellable?: boolean | undefined;
 };

@@ -58,8 +58,8 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
   readonly input?: StandardSchema<Input, InputFrom<Machine>> | undefined;
   /**
-   * Schema of the events from outside. `instance.send` throws if one does not match. One that was sent in another way is dropped, with a
-   * line in the task's log. Default: any object with a `type`, typed from the machine.
+   * Schema of the events from outside. `instance.send` throws if one does not match. An invalid event that arrives in another way is
+   * dropped, with a line in the task's log. Default: any object with a `type`, typed from the machine.
    */
   readonly events?: StandardSchema<Event, EventFromLogic<Machine>> | undefined;
   /** Schema of the output. Default: any value, typed from the machine. */
@@ -73,29 +73,35 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly approval?: TaskApproval | PayloadFunctions<InputFrom<Machine>>['approval'] | undefined;
   /** Lets an instance start from a snapshot, as with `fromSnapshot`. Whoever may submit it can then choose any state and context. Default false. */
   readonly acceptSnapshots?: boolean | undefined;
-  /** Raise it when stored instances need `migrate`, or must get a new event, `after` or `invoke`. It steers placement as in `defineTask`. Default 1. */
+  /**
+   * Raise it when stored instances need `migrate`, or must pick up a new event type, `after` or `invoke`. As in `defineTask`, it keeps
+   * newer state away from agents with older code. Default 1.
+   */
   readonly version?: number | undefined;
-  /** Converts an instance that a lower version stored, before it takes its next event. Returns the fields that change. Default none. */
+  /** Converts an instance that a lower version stored, before it processes its next event. Returns the fields that change. Default none. */
   readonly migrate?: Migrate | undefined;
   /**
    * Options for the tasks of promises, callbacks and observables, by the actor's name in `setup` or the `id` of its `invoke`, in any
-   * machine of the tree. Default: no time limit, and no retry, except that a promise without `onError` is tried for an hour.
+   * machine of the tree. By default they have no time limit and no retries, but a promise without `onError` is retried for an hour.
    */
   readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
   /**
-   * Gives promises, callbacks and observables the `agent` and `requiredCapabilities` of their instance, unless `actors` gives them either.
+   * Promises, callbacks and observables inherit the instance's `agent` and `requiredCapabilities`, unless `actors` sets one of the two.
    * With false, they run on any agent. Default true.
    */
   readonly inheritPlacement?: boolean | undefined;
   /** The `systemId` of the instance's own machine, as in the options of `createActor`. Default none. */
   readonly systemId?: string | undefined;
-  /** Classes of answers, such as `{ CardDeclined }`. No promise is retried for them, and stored errors get them at once. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
+  /**
+   * The expected errors, such as `{ CardDeclined }`. No promise is retried for them, and they keep their classes when they are stored. Any
+   * other stored error regains its class at the first `instanceof` test.
+   */
   readonly errors?: ErrorClasses | undefined;
   /** With `cancelEvent`: how long the machine has to reach a final state, at most a year. Default seven days. */
   readonly cleanupMs?: number | undefined;
   /**
-   * The event that the machine gets when it is cancelled or expires, or only its type. The `events` schema does not apply to it.
-   * Default: an instance ends at once, and cancelling one that has begun a promise needs `force`.
+   * The event that the machine gets when it is cancelled or expires, or only its type. The `events` schema does not apply to it. Without
+   * this option, a cancelled instance ends at once. If it has started a promise, the cancellation then needs `force`.
    */
   readonly cancelEvent?: EventFromLogic<Machine> | EventFromLogic<Machine>['type'] | undefined;
 }
@@ -124,9 +130,14 @@ export interface MachineType<
 }
 
 /**
- * Defines a task type that runs an XState 5 machine. A task's payload is the machine's input, its messages are the events, and its
- * result is the output. The state is stored after each batch of events, so any agent with the handler can take the next. Throws
- * `INVALID`, naming the place, for an actor that the machine names and does not have.
+ * Defines a task type that runs an XState 5 machine. A task's payload is the machine's input, its messages are the events, and its result
+ * is the output. The state is stored after each batch of events, so any agent with the handler can process the next batch. Throws
+ * `INVALID` if the machine refers to an XState actor that it does not define.
+ *
+ * ```ts
+ * const door = defineMachine('door', doorChart);
+ * await joinFleet({ id: 'porter', tasks: [door.handle()] });
+ * ```
  */
 export function defineMachine<
   Machine extends AnyStateMachine,
@@ -227,9 +238,10 @@ export function defineMachine<
 }
 
 /**
- * A task for `fleet.submit` that continues an actor which has run elsewhere, from the value of its `getPersistedSnapshot()`. There is
- * no input, so neither the `input` schema nor a function in `defaults` applies. Throws `INVALID` if the definition
- * lacks `acceptSnapshots`, or if the snapshot does not fit the machine. The options are those of a task, and `rootId`: the `id` of that actor, if the snapshot has references to it.
+ * Imports an XState actor that has run elsewhere. Pass the value of its `getPersistedSnapshot()`, and submit the returned task. There is
+ * no input, so neither the `input` schema nor a function in `defaults` applies. Throws `INVALID` if the definition lacks
+ * `acceptSnapshots`, or if the snapshot does not fit the machine. It takes the options of a task. If the snapshot refers to the actor
+ * itself, also pass the actor's `id` as `rootId`.
  */
 export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Output>(
   type: MachineType<Machine, Input, Event, Output>,

@@ -2,9 +2,9 @@
 let current: number | undefined;
 
 /**
- * When the event that the machine is taking has happened, in milliseconds like `Date.now()`: when it was stored, or its timer was
- * due. After an outage, `Date.now()` is much later. Call it in a guard, an action before its first `await`, or another function of the
- * machine. Anywhere else, such as in a promise or in a live XState actor, it returns `Date.now()`.
+ * Returns the time at which the current event was stored, or its timer was due, in Unix milliseconds. Prefer it to `Date.now()`, which is
+ * much later after an outage. Call it in a guard, an action before its first `await`, or another function of the machine. Anywhere else,
+ * such as in a promise or in a live XState actor, it returns `Date.now()`.
  */
 export function eventTime(): number {
   return current ?? Date.now();

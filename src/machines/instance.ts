@@ -53,7 +53,7 @@ export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMach
   readonly version: number;
   /** The pending timers, each with its ledger time. */
   readonly timers: readonly { readonly label: string; readonly at: number }[];
-  /** How many stored messages it has not taken yet. */
+  /** How many stored events it has not processed yet. */
   readonly unread: number;
   /** The machine's output, if the status is `completed`. */
   readonly output?: OutputFrom<Machine>;
@@ -63,7 +63,10 @@ export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMach
   matches(state: StateOf<Machine>): boolean;
   /** Whether an active state has this tag. */
   hasTag(tag: TagsFrom<Machine>): boolean;
-  /** Whether the event would take a transition, by this client's guards. False if it has ended, or this client's code lacks its state. */
+  /**
+   * Whether the event would take a transition, by this client's guards. False if the instance has ended, or is in a state that this
+   * client's machine lacks.
+   */
   can(event: EventFromLogic<Machine>): boolean;
 }
 
@@ -72,11 +75,11 @@ export interface RequestSnapshot<
   Machine extends AnyStateMachine = AnyStateMachine,
 > extends InstanceSnapshot<Machine> {
   /**
-   * The event has caused no transition. Like the methods, this is not enumerable. It is undefined if the snapshot comes so late, as after
-   * a repeated `idempotencyKey`, that the instance has ignored 16 further runs of events.
+   * True if the event caused no transition. The field is not enumerable. An instance remembers only its last 16 series of ignored events,
+   * so the field can be undefined for a late repeat of an `idempotencyKey`.
    */
   readonly isIgnored?: boolean | undefined;
-  /** What the action `reply` gave for the event, or null. Absent if the machine has neither `reply` nor `reject` among its actions. */
+  /** The value of the action `reply` for this event, or null. Absent if the machine has neither `reply` nor `reject` among its actions. */
   readonly answer?: unknown;
 }
 
@@ -84,8 +87,8 @@ export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMach
   /** Gets each snapshot. */
   readonly next?: ((snapshot: InstanceSnapshot<Machine>) => unknown) | undefined;
   /**
-   * Gets `ALREADY_ENDED` when the instance fails; the subscription goes on, since a retry may continue the instance. Any other error
-   * has ended the subscription. Default: such an error is logged.
+   * Gets `ALREADY_ENDED` when the instance fails; the subscription continues, since a retry may continue the instance. Any other error has
+   * ended the subscription. Default: such an error is logged.
    */
   readonly error?: ((error: ConclaveError) => unknown) | undefined;
   /** Called after the last snapshot of an instance that has completed or was cancelled. */
@@ -100,33 +103,37 @@ export interface InstanceHandle<
   Output = unknown,
 > extends Omit<NamedHandle<Input, Output>, 'send'> {
   /**
-   * Sends an event, and resolves when it is stored, which is before the machine takes it. With `orStart`, it starts the instance with
-   * that input if there is none. Throws `INVALID` if the event does not match the `events` schema or its type starts with `xstate.` and is not a route,
-   * and what `send` of any named handle throws.
+   * Sends an event, and resolves when it is stored, which is before the machine processes it. With `orStart`, it starts the instance with
+   * that input if there is none. Throws like `named.send`, and `INVALID` if the event does not match the `events` schema. Event types that
+   * start with `xstate.` are refused, except `xstate.route`.
+   *
+   * ```ts
+   * await fleet.named(door, 'front').send({ type: 'push' });
+   * ```
    */
   send(event: Event, options?: NamedSendOptions<Input>): Promise<Receipt>;
   /** Returns the stored state. If the instance has none yet, it waits for the first. Throws `NOT_FOUND`, or like `waitFor`. */
   snapshot(): Promise<InstanceSnapshot<Machine>>;
   /**
-   * Resolves when the stored state is this one or lies inside it. A state that the machine enters and leaves between two stores is not
-   * seen, nor is one from before an event that this client has sent. Throws `ALREADY_ENDED` if the instance completes, fails or is cancelled in another state, `NOT_FOUND` if there is no
-   * instance, and `INVALID` if the machine has no such state.
+   * Resolves when the stored state is this one or lies inside it. It misses a state that the machine leaves before it is stored. It
+   * ignores states from before this client's latest event. Throws `ALREADY_ENDED` if the instance completes, fails or is cancelled in
+   * another state, `NOT_FOUND` if there is no instance, and `INVALID` if the machine has no such state.
    */
   waitFor(state: StateOf<Machine>, options?: WaitForOptions): Promise<void>;
   /**
    * Sends an event, and resolves with the first stored snapshot that includes it. Throws like `send`; `ALREADY_ENDED` if the instance
-   * fails or ends without taking the event; `INVALID` if its agent drops the event; and what the action `reject` gives.
-   * A timeout or abort does not withdraw the event.
+   * fails or ends before it has processed the event; `INVALID` if its agent drops the event; and the error of the action `reject`. A
+   * timeout or abort does not withdraw the event.
    */
   request(event: Event, options?: NamedRequestOptions<Input>): Promise<RequestSnapshot<Machine>>;
   /**
-   * Gives the current snapshot, and then each stored one in order, until the instance has completed or was cancelled. If no task has
-   * the name yet, it waits for one. After an election or a long outage it continues with the latest snapshot.
+   * Calls the listener with the current snapshot, and then with each stored one in order, until the instance has completed or was
+   * cancelled. If no task has the name yet, it waits for one. After an election or a long outage it continues with the latest snapshot.
    */
   subscribe(listener: InstanceObserver<Machine> | NonNullable<InstanceObserver<Machine>['next']>): {
     unsubscribe(): void;
   };
-  /** Returns a page of the events that it has taken, newest first. Throws `NOT_FOUND` if there is no instance. */
+  /** Returns a page of the events that the instance has processed, newest first. Throws `NOT_FOUND` if there is no instance. */
   history(options?: HistoryOptions): Promise<InstanceHistory>;
 }
 

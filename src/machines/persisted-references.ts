@@ -36,7 +36,7 @@ export function withPaths<Root extends PersistedActor>(root: Root, rootId: strin
       if (found.length === 1) return { [PATH]: found[0] };
       throw invalidField(
         field,
-        `refers to the actor ${id}, of which the snapshot has ${found.length}: if that is the root, give fromSnapshot the option rootId; otherwise remove the reference`,
+        `refers to the actor ${id}, of which the snapshot has ${found.length}: if that is the root, pass fromSnapshot the option rootId; otherwise remove the reference`,
       );
     };
     const converted = Object.entries(children).map(

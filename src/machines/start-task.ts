@@ -10,8 +10,8 @@ import type { StepEffect } from './effects.ts';
 
 /**
  * An action for `setup({ actions: { startTask } })`. Its `params` are a task, such as `repair.task(payload, { name })`. The task is stored
- * exactly once, together with the machine's new state. It is no child: it outlives the state and the instance, and the machine does not
- * hear of its end. In a live XState actor it does nothing. Throws `INVALID` if the payload cannot be sent.
+ * exactly once, together with the machine's new state. The task is not a child: it outlives the instance, and its end sends no event. In a
+ * live XState actor it does nothing. Throws `INVALID` if the payload cannot be sent.
  */
 export function startTask(_: unknown, task: TaskInput): void {
   if (isTaskType(task))

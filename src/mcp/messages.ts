@@ -75,7 +75,7 @@ export function sendTools({ send }: Grants): Tool[] {
     }),
     toolOf({
       name: 'send_request',
-      description: `Like send_message, but returns the answer of the workflow or statechart. ${waits}${only(send)}`,
+      description: `Like send_message, but returns the reply of the workflow or statechart. ${waits}${only(send)}`,
       hints,
       takes: Closed({ ...messageFields, offset: Offset }),
       says: { ...ofMessage, offset },

@@ -68,7 +68,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   trigger: forOperators,
   limit: forOperators,
   removeLimit: forOperators,
-  limits: { omitted: 'explain_task names the limit that holds a task' },
+  limits: { omitted: 'explain_task names the limit that delays a task' },
   pause: forOperators,
   drain: forOperators,
   retire: forOperators,

@@ -159,7 +159,8 @@ export const cancelTool = toolOf({
     const where = agent === null ? '' : ` It is assigned to ${agent}.`;
     const how = force ? ' at once, without its cleanup' : cleanup ? ' and undo its work' : '';
     const actor = `It is ${name === undefined ? 'an actor' : `the actor ${quoted(name)}`}`;
-    const loss = waiting?.actor === undefined ? '' : ` ${actor}, and its state will be discarded for good.`;
+    const loss =
+      waiting?.actor === undefined ? '' : ` ${actor}, and its state will be discarded permanently.`;
     return { about: `${id}${how}`, text: `Cancel task ${id} (${type}${about})${how}?${loss}${where}` };
   },
   run: ({ ask }, { id, force, cleanup }) =>

@@ -26,8 +26,13 @@ type Defined = ActorType<object, object>;
 type Method = (context: unknown, argument: unknown) => unknown;
 
 /**
- * Like `defineActor`, but `methods` has only the schemas of each method. Clients import the declaration, and an agent gives the code to
- * its `handle`. Throws `INVALID`.
+ * Like `defineActor`, but `methods` has only the schemas of each method. Clients import the declaration, and an agent passes the
+ * implementation to its `handle`. Throws `INVALID`.
+ *
+ * ```ts
+ * const counter = declareActor('counter', { state: () => ({ n: 0 }), methods: { add: { argument: z.number() } } });
+ * const handler = counter.handle({ add: ({ state }, amount) => (state.n += amount) });
+ * ```
  */
 export function declareActor<
   State extends object,

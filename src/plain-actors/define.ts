@@ -44,6 +44,13 @@ const marking: Marking = {
 /**
  * Defines a type of actors: objects that have a name, a durable state and methods. The calls to one name run one at a time, in order, and
  * each changes the state exactly once. A throw rejects only its own call. Throws `INVALID`.
+ *
+ * ```ts
+ * const account = defineActor('account', {
+ *   state: () => ({ balance: 0 }),
+ *   methods: { deposit: ({ state }, amount: number) => (state.balance += amount) },
+ * });
+ * ```
  */
 export function defineActor<
   State extends object,

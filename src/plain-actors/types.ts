@@ -49,13 +49,19 @@ export interface MethodContext<State = object, Caller = AnyCaller, Event = unkno
   readonly state: State;
   /** The actor's name. */
   readonly name: string;
-  /** The `as` of this call, or of the task token that has made it. Null for any other call. */
+  /** The caller's identity: the option `as` of this call, or of the task token that made it. Null if there is none. */
   readonly caller: Caller | null;
-  /** Who has made this call, or has submitted the task that made it. Undefined if the request had no name. */
+  /** Who has made this call, or has submitted the task that made it. Undefined for an anonymous request. */
   readonly submitter: Submitter | undefined;
-  /** What this call carries, such as a tenant and the headers of its trace. It may be empty, and proves nothing about the caller. */
+  /**
+   * The context that was propagated with this call, such as a tenant and trace headers. It may be empty, and proves nothing about the
+   * caller.
+   */
   readonly carried: Carried;
-  /** Gives an event to the actor's listeners when this method has returned, and none if it throws. Use it outside steps. Throws `INVALID` or `TOO_LARGE`. */
+  /**
+   * Emits an event. The actor's listeners get it after this method has returned, and not at all if it throws. Use it outside steps. Throws
+   * `INVALID` or `TOO_LARGE`.
+   */
   readonly emit: (event: Event) => void;
   /** The `version` that began this call, for guarding a new step. */
   readonly startVersion: number;
@@ -66,7 +72,10 @@ export interface MethodContext<State = object, Caller = AnyCaller, Event = unkno
 }
 
 export interface ActorReminders {
-  /** Has the actor called after a delay or at an interval, in place of any reminder of this name. Throws `INVALID`. */
+  /**
+   * Schedules a call of one of the actor's own methods, after a delay or at an interval. It replaces any reminder of this name. Throws
+   * `INVALID`.
+   */
   set(name: string, options: ActorReminderOptions | RepeatingReminderOptions): void;
   /** Removes the reminder of this name, even if it is due and waits behind this call. */
   cancel(name: string): void;
@@ -75,7 +84,10 @@ export interface ActorReminders {
 export interface ActorReminderOptions {
   /** Counted from when the method's changes are stored. */
   readonly delayMs: number;
-  /** Repeats the reminder at this interval, whatever its method throws, and is the default of `delayMs`. Times are skipped while its last call waits or runs. Default: once. */
+  /**
+   * Repeats the reminder at this interval, even if its method throws. It is also the default of `delayMs`. A repetition is skipped while
+   * the previous call waits or runs. Default: once.
+   */
   readonly everyMs?: number | undefined;
   /** The method to call. Default: the name of the reminder. */
   readonly method?: string | undefined;
@@ -138,15 +150,18 @@ export interface ActorDefinition<
   Event = unknown,
   Fields = IndexFields,
 > {
-  /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
+  /** Returns the state of a new actor. The state may contain values that JSON lacks, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
-  /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
+  /** Each method gets a context and at most one argument. Its result is serialised like the result of a step. */
   readonly methods: Methods;
   /** By method: a Standard Schema of its argument. The method gets the schema's output, and a mismatch rejects the call. Default none. */
   readonly schemas?:
     | NoInfer<{ readonly [Name in keyof Methods]?: SchemaOf<ArgumentOf<Methods[Name]>> }>
     | undefined;
-  /** A Standard Schema that types `caller`. An `as` that does not match rejects its call. Default none. */
+  /**
+   * A Standard Schema for the caller's identity, which a client passes as `as` and a method reads as `caller`. A mismatch rejects the
+   * call. Default none.
+   */
   readonly caller?: StandardSchema<unknown, Caller> | undefined;
   /** Whether the history keeps the `as` of each call, where whoever may read the fleet sees it. Default false. */
   readonly keepCaller?: boolean | undefined;
@@ -156,24 +171,33 @@ export interface ActorDefinition<
   readonly index?: IndexFunctions<NoInfer<State>, Fields> | undefined;
   /** Also publishes each change of the `index` on a NATS subject that ends in the type and the actor's name. Default false. */
   readonly publish?: boolean | undefined;
-  /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */
+  /**
+   * Raise it when stored states need `migrate`, or the actor has new methods. As in `defineTask`, it keeps newer state away from agents
+   * with older code. Default 1.
+   */
   readonly version?: number | undefined;
-  /** Returns the state for one that a lower version has stored. Give `old` its type yourself. Default: the state stays as it is. */
+  /** Converts a state that a lower version has stored. Annotate the type of `old` yourself. Default: the state stays as it is. */
   readonly migrate?:
     | ((old: never, fromVersion: number) => NoInfer<State> | Promise<NoInfer<State>>)
     | undefined;
-  /** Ends an actor, and discards its state, when it has had no call and no reminder for this long. An actor takes a changed value at its next call. Default: never. */
+  /**
+   * Ends an actor, and discards its state, when it has had no call and no reminder for this long. A change of this option reaches an
+   * existing actor at its next call. Default: never.
+   */
   readonly idleMs?: number | undefined;
   /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
   readonly defaults?: NamedSendOptions['startOptions'];
   /**
-   * The expected errors, such as `{ Overdrawn }`. A page may see their name, code and message, and no step is retried for them.
-   * Stored errors get these classes at once, and any other at the first `instanceof`. Default none.
+   * The expected errors, such as `{ Overdrawn }`. No step is retried for them, and they keep their classes when they are stored. A web
+   * page may see their name, code and message. Default none.
    */
   readonly errors?: ErrorClasses | undefined;
-  /** Options for each step of a method, merged by key under its own, with the defaults of `defineWorkflow`. Later calls wait while a step is retried. */
+  /** Default options for the steps of its methods, as in `defineWorkflow`. Later calls wait while a step is retried. */
   readonly steps?: StepDefaults | undefined;
-  /** With `'strict'`, a call that has begun steps must follow their records, as in `defineWorkflow`. With `'lenient'`, steps match by name, and new ones run. Default `'strict'`. */
+  /**
+   * With `'strict'`, the replay of a call must match its journal, as in `defineWorkflow`. With `'lenient'`, steps match by name, and new
+   * ones run. Default `'strict'`.
+   */
   readonly replay?: 'strict' | 'lenient' | undefined;
   /** Names of steps and waits that this code adds, removes or moves on purpose, as in `defineWorkflow`. Default none. */
   readonly changed?: readonly string[] | undefined;
@@ -226,18 +250,18 @@ export interface ActorHandle<State = unknown, Methods = unknown, Event = unknown
   /** Returns the stored state, without waiting for a running method. If there is no such actor, it returns the initial state and creates nothing. */
   state(): Promise<State>;
   /**
-   * Gives the listener what `state` returns, and then each stored change. Calls that share a write are one change. `onError` gets the
-   * error that ends the subscription, which is otherwise logged.
+   * Calls the listener with the current state, and then with each stored change. Calls that are stored together produce one change.
+   * `onError` gets the error that ends the subscription, which is otherwise logged.
    */
   subscribe(
     listener: (state: State) => unknown,
     onError?: (error: unknown) => unknown,
   ): { unsubscribe(): void };
   /**
-   * Gives the listener each event that is emitted from now on, in order and once, also by an actor of this name that does not exist yet.
-   * That includes the events of this client's later calls.
+   * Calls the listener with each event that the actor emits from now on, once and in order. The actor need not exist yet. No event of this
+   * client's later calls is missed.
    */
   on(listener: ActorListener<Event>, options?: ListenOptions): StopListening;
-  /** Returns a page of the calls that it has taken, newest first. Throws `NOT_FOUND` if there is no such actor. */
+  /** Returns a page of the actor's calls, newest first. Throws `NOT_FOUND` if there is no such actor. */
   history(options?: HistoryOptions): Promise<InstanceHistory>;
 }

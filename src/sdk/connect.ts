@@ -21,6 +21,10 @@ import { keyringOf } from './options/encryption-keys.ts';
 /**
  * Connects to a fleet without joining it. Throws `INVALID` or `NO_NATS`. It does not check that the fleet has a leader:
  * the first call does.
+ *
+ * ```ts
+ * const fleet = await connectFleet({ servers: 'nats://127.0.0.1:4222' });
+ * ```
  */
 export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet> {
   const { log, open } = clientOf(options);
@@ -35,9 +39,13 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
 }
 
 /**
- * Returns a client that connects at its first use, so that a module can make one when it is imported, also during a build. Throws
- * `INVALID`. A call waits for the connection for up to `timeoutMs`, and then throws `NO_NATS`; refused credentials throw `FORBIDDEN` at
- * once. Later calls try again.
+ * Returns a client that connects at its first call. So a module can create it at import time, even during a build. Throws `INVALID`. A
+ * call waits for the connection for up to `timeoutMs`, and then throws `NO_NATS`; refused credentials throw `FORBIDDEN` at once. Later
+ * calls try again.
+ *
+ * ```ts
+ * const fleet = lazyFleet({ fleet: 'shop' });
+ * ```
  */
 export function lazyFleet(options: ConnectOptions = {}): Fleet {
   const { log, open } = clientOf(options);

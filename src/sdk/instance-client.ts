@@ -68,7 +68,7 @@ export async function openInstanceClient(
     answer: async (to, message, sending, timeoutMs) => {
       const stored = await store(to, message, sending, (outbound) => sends.request(outbound));
       const text = (timeout: string): string =>
-        `no answer within ${timeout}; the request is not withdrawn, and may be taken later: see \`conclave explain ${stored.id}\``;
+        `no reply within ${timeout}; the request is not withdrawn, and may be taken later: see \`conclave explain ${stored.id}\``;
       return withinExplainedLimit(session, { timeoutMs }, text, (signal, awaits) => {
         awaits(stored.id);
         return session.answers.until(stored, signal);

@@ -352,6 +352,6 @@ test('the summary suggests one command, which works as printed, and a port in us
   expect(await conclave(words)).toMatchObject({ exitCode: 0, stdout: '"hello"\n' });
   expect(await conclave(['up', '--port', port])).toMatchObject({
     exitCode: 3,
-    stderr: `conclave: port ${port} is in use; give another --port, or none for a free one\n`,
+    stderr: `conclave: port ${port} is in use; choose another --port, or none for a free one\n`,
   });
 });

@@ -66,7 +66,7 @@ def test_a_wait_without_an_end_and_a_mistake_are_not_hidden(app):
 
     with pytest.raises(BaseException, match="sleep nap is never awaited"):
         asyncio.run(FakeContext(forgetful).run())
-    with pytest.raises(WouldWait, match="waits at go for a message; give one in messages"):
+    with pytest.raises(WouldWait, match="waits at go for a message; supply one in messages"):
         asyncio.run(FakeContext(careless).run("go"))
     with pytest.raises(BaseException, match="the name nap is used for two operations"):
         asyncio.run(FakeContext(careless).run("nap"))

@@ -48,7 +48,7 @@ export function optionsOfModule(exported: (name: string) => unknown): ModuleOpti
       if ((options[name] ??= exported(name)) !== exported(name))
         problems.push({
           field: `agentOptions.${name}`,
-          message: `must be removed: export each of ${handlerNames.join(', ')} by itself, or give all of them in agentOptions`,
+          message: `must be removed: export each of ${handlerNames.join(', ')} by itself, or put all of them in agentOptions`,
         });
   if (problems.length > 0) throw invalidFields(problems);
   return options;

@@ -160,12 +160,12 @@ async function prepare(
   if (supersede === undefined && isOtherDomain)
     throw refusal(
       `the backup is of a ledger in another JetStream domain (${checked.domain || 'one without a name'}), so say which continues if they meet: ` +
-        "with --supersede, this copy replaces the original for good; with --no-supersede, the original wins, and the fleet loses the copy's work",
+        "with --supersede, this copy replaces the original permanently; with --no-supersede, the original wins, and the fleet loses the copy's work",
     );
   if (supersede === undefined && checked.domain === undefined && domain !== '')
     job.steps.warn(
       'the backup may be of a ledger in another JetStream domain: if that original meets this copy, the original wins, and the fleet ' +
-        "loses the copy's work; to replace the original for good, restore with --supersede",
+        "loses the copy's work; to replace the original permanently, restore with --supersede",
     );
   return { backup, target };
 }

@@ -46,8 +46,11 @@ export function addRestore(program: Command): void {
     .option('--no-placement', "drop the backup's cluster and tags")
     .option('--check', 'change nothing: verify the backup, and that the servers can take it')
     .option('--hold', "run no work and no timer until `conclave resume '*'` (default)")
-    .option('--no-hold', 'let the fleet go on at once; overdue timeouts fire')
-    .option('--supersede', 'make the copy win if it meets its original in another JetStream domain')
+    .option('--no-hold', 'resume work at once; overdue timeouts fire')
+    .option(
+      '--supersede',
+      'if the restored ledger ever meets its original in another JetStream domain, the restored one wins',
+    )
     .option('--no-supersede', 'let the original win; a restore into another domain needs one of the two')
     .addHelpText('after', restoreHelp)
     .action(restoreFleet);

@@ -20,7 +20,7 @@ const WAIT_MS = 60_000;
 const label = { min: 1, max: NAME_LENGTH_MAX };
 
 const help = `
-It prints the answer as JSON. The exit code is 1 if the task rejects the request or ends first, 2 for an unknown method
+It prints the reply as JSON. The exit code is 1 if the task rejects the request or ends first, 2 for an unknown method
 or a mismatch with a schema, and 3 if there is no answer in time. Neither that nor Ctrl-C withdraws the request: use
 --key, and repeat the command to wait again.`;
 
@@ -36,7 +36,7 @@ export function addCall(program: Command): void {
 
 export function addRequest(program: Command): void {
   withMessage(
-    program.command('request').description('send a request to a workflow or machine, and print its answer'),
+    program.command('request').description('send a request to a workflow or machine, and print its reply'),
   )
     .addOption(waitOption())
     .addHelpText('after', help)
@@ -61,7 +61,7 @@ function withActor(command: Command): Command {
 }
 
 function waitOption(): Option {
-  return new Option('--wait-for <duration>', 'how long to wait for the answer')
+  return new Option('--wait-for <duration>', 'how long to wait for the reply')
     .argParser(milliseconds('wait-for'))
     .default(WAIT_MS, '1m');
 }

@@ -70,15 +70,15 @@ export function addCancel(program: Command): void {
   )
     .option(
       '--force',
-      'end tasks now, without a cleanup or a last try; also end actors, and discard their state; dismiss unfinished runs',
+      'end tasks at once, without a cleanup; this also discards the state of actors, and dismisses unfinished runs',
     )
-    .option('--cleanup', 'in a fleet that a restore holds: let runs that have begun clean up');
+    .option('--cleanup', 'while the fleet is held after a restore: let cancelled runs clean up');
 }
 
 function lastTriesText({ lastTries }: Pick<BulkResult, 'lastTries'>, verb: 'would' | 'will'): string {
   return lastTries === undefined
     ? ''
-    : `; ${counted(lastTries, 'step')} between two tries ${verb} get a last one, which --force prevents`;
+    : `; ${counted(lastTries, 'step')} in backoff ${verb} get one last try, which --force prevents`;
 }
 
 function cancellingText(task: TaskView | null): string {
@@ -138,15 +138,15 @@ export function addRetry(program: Command): void {
     .option('--ask-again', 'open a new vote for each task whose vote expired without a rejecting ballot')
     .option(
       '--now',
-      'end the pause between two tries, or abandon a try that seems to hang; with a filter, no failed task is retried',
+      'skip the backoff, or abandon a try that seems to hang; with a filter, failed tasks are not retried',
     )
-    .option('--despite-hook', 'retry although onFailure is open or has begun a step, which may undo the work')
-    .option('--finish', 'with an id: run the steps that a cancelled run has left undone, and go on')
-    .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
+    .option('--despite-hook', 'retry even if the onFailure hook may have undone the work')
     .option(
-      '--from <step>',
-      'with an id: forget this step and all that ended after it; also of a suspended task',
+      '--finish',
+      'with an id: run the steps that a cancelled run has left undone, and those that follow',
     )
+    .option('--fresh', 'with an id: discard its journal and cancel its open children')
+    .option('--from <step>', 'with an id: run again from this step; also works for a suspended task')
     .option('--only <step>', 'with an id: run this failed step again, and keep all others')
     .option('--skip', 'with an id: drop the message that made it fail')
     .option(
@@ -180,7 +180,7 @@ export function addDelete(program: Command): void {
   addChange(
     program,
     'delete',
-    'remove one ended task, or all that match a filter, for good',
+    'permanently remove one ended task, or all that match a filter',
     async ({ fleet, print }, id, { force }) => {
       await fleet.delete(id, { force });
       print({ id }, () => `task ${id} is deleted`);
@@ -210,7 +210,7 @@ function addChange(
     )
     .option(
       '--skip-unindexed',
-      'with --where: go ahead although open tasks are unindexed, and leave those out',
+      'with --where: skip open tasks whose index is missing or outdated, instead of refusing',
     )
     .option('--yes', 'do not ask for confirmation')
     .action(async (id: string | undefined, options: Options, command: Command) => {
@@ -353,11 +353,11 @@ function skippedText(
   const instances =
     skippedInstances === 0
       ? ''
-      : `; ${counted(skippedInstances, 'instance')} left out, because nothing would undo the promises that have begun: give the machine a cancelEvent, or add --force`;
+      : `; ${counted(skippedInstances, 'instance')} left out, because nothing would undo the promises that have begun: set the machine's cancelEvent, or add --force`;
   const others = `${rest === 0 ? '' : `; ${tasksOf(rest)} skipped, ${why}`}${instances}`;
   if (skippedHooks > 0) return `${others}; ${tasksOf(skippedHooks)} of failure hooks left out`;
   if (skippedActors === 0) return others;
-  return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state or calls: to include actors, give --force with an id, --type, --name, --tag, --group or --all`;
+  return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state or calls: to include actors, pass --force with an id, --type, --name, --tag, --group or --all`;
 }
 
 function tasksOf(count: number): string {

@@ -81,7 +81,7 @@ function textOf(report: HandlerCheckReport): Printable {
   const advice = new Set(groups.flatMap(({ verdict }) => remedies[verdict]));
   if (groups.some(({ verdict, isStrict }) => verdict === 'diverges' && !isStrict))
     advice.add("a type without replay: 'strict' may not stop where it diverges, and may run the new steps");
-  if (instances.stuck > 0) advice.add('for an actor or a machine, raise its version and give it migrate');
+  if (instances.stuck > 0) advice.add('for an actor or a machine, raise its version and add migrate');
   return [
     ...groups.map(groupText),
     ...instances.states.map(instancesText),

@@ -12,7 +12,7 @@ export function addEncryption(program: Command): void {
       'make an encryption key, show which keys are in use, or rewrite stored data with the current key',
     )
     .argument('<action>', actions.join(', '), oneOf('action', actions))
-    .option('--yes', 'rewrite without asking, although all past states go')
+    .option('--yes', 'rewrite without asking, although this discards all past states')
     .option('--reason <text>', 'recorded in the ledger')
     .action(async (action: (typeof actions)[number], flags: EncryptionFlags, command: Command) => {
       const all = await import('../encryption/actions.ts');

@@ -20,7 +20,7 @@ import { describeError, taskText, thrownIn } from './task.ts';
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))
     .description(
-      'group failed tasks, retried steps and rejected calls by type and root cause; of a single group, also show an example and the actors',
+      'group failed tasks, retried steps and rejected calls by type and root cause; a single group is shown in detail',
     )
     .option(
       '--limit <n>',

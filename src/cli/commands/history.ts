@@ -45,7 +45,7 @@ export function addHistory(program: Command): void {
     .option('--until <time>', 'up to this time')
     .option(
       '--timezone <zone>',
-      "of the times that you type and read (default: this machine's, but a date without an offset is UTC)",
+      "time zone for input and output (default: this machine's, but a date without an offset is UTC)",
       (zone) => parsedOrThrow('timezone', parseZone(zone)),
     )
     .option('--search <text>', 'only events with this text', text('search', { min: 1, max: SEARCH_MAX }))

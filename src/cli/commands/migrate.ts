@@ -17,7 +17,9 @@ It stops with exit code 1 after a batch in which migrate fails. You can interrup
 export function addMigrate(program: Command): void {
   program
     .command('migrate')
-    .description('bring the idle actors or instances of a type to its current version and index')
+    .description(
+      'migrate the idle actors or instances of a type to its current version, and recompute their index',
+    )
     .argument('<type>', 'task type', name('type', 'type'))
     .option('--dry-run', 'only count the tasks')
     .addHelpText('after', help)
@@ -47,7 +49,7 @@ function progressLines(isJson: boolean): MigrateOptions['onProgress'] {
 function summaryOf({ count, failed, remaining }: MigrateResult): string {
   const done = `${counted(count, 'task')} migrated`;
   if (failed.length > 0)
-    return `${done}, and then it stopped, because these have failed or diverged: ${namesAndRest(failed)}; run it again to go on without them`;
+    return `${done}, and then it stopped, because these have failed or diverged: ${namesAndRest(failed)}; run it again to continue without them`;
   if (remaining === 0) return `${done}; all are up to date`;
   return `${done}; not up to date: ${counted(remaining, 'task')} that are busy, failed, diverged or not yet started, or whose index throws`;
 }

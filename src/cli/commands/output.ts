@@ -23,7 +23,7 @@ export function addOutput(program: Command): void {
     .description("show a task's output and log")
     .addArgument(taskArgument())
     .option('-f, --follow', 'keep printing until the task ends')
-    .option('--after <cursor>', 'continue behind the piece with this cursor, which --json shows')
+    .option('--after <cursor>', 'resume after the piece with this cursor, which --json shows')
     .option('--chain', 'read every kept task of its continueAsNew chain, from the first')
     .option('--descendants', 'include the output of its children, and of theirs')
     .addHelpText('after', help)

@@ -47,9 +47,9 @@ export function addSchedules(program: Command): void {
 export function addRunSchedule(program: Command): void {
   program
     .command('run-schedule')
-    .description("submit a schedule's task now; no tick moves")
+    .description("submit a schedule's task now, without affecting its ticks")
     .argument('<name>', 'name of the schedule', name('name', 'type'))
-    .option('--force', 'run it beside an open run, although the schedule has no overlap')
+    .option('--force', 'submit it even if an earlier task is open and the schedule has no overlap')
     .action(onFleet(run));
 }
 

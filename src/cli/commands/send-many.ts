@@ -35,7 +35,7 @@ export function addSendMany(program: Command): void {
     .requiredOption('--message <json>', 'JSON, @file, or - for standard input', jsonOption('message'))
     .option(
       '--key <key>',
-      'names the operation for three days: a repeat continues it',
+      'idempotency key: for three days, a repeat resumes the same operation',
       text('key', { min: 1, max: NAME_LENGTH_MAX }),
     )
     .option(
@@ -46,7 +46,7 @@ export function addSendMany(program: Command): void {
     .option('--dry-run', 'only count the matching tasks')
     .option(
       '--skip-unindexed',
-      'with --where: go ahead although open tasks are unindexed, and leave those out',
+      'with --where: skip open tasks whose index is missing or outdated, instead of refusing',
     )
     .option('--yes', 'do not ask for confirmation')
     .action(sendMany);

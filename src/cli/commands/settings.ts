@@ -13,10 +13,10 @@ interface Flags {
 export function addSettings(program: Command): void {
   program
     .command('settings')
-    .description("list the fleet's settings with who gave them, or reset one")
+    .description("list the fleet's settings with who set them, or reset one")
     .argument(
       '[action]',
-      'reset: return a setting to its default, until an agent starts that gives it',
+      'reset: return a setting to its default, until an agent that sets it joins',
       oneOf('action', ['reset']),
     )
     .argument('[name]', 'the setting to reset, such as endedRunsMs')
@@ -48,6 +48,6 @@ async function reset(
   await fleet.resetSetting(name, { reason });
   print(
     { setting: name, state: 'reset' },
-    () => `${name} has its default, until an agent starts that gives it`,
+    () => `${name} has its default, until an agent that sets it joins`,
   );
 }

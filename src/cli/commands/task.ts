@@ -291,5 +291,5 @@ export function statusText(task: TaskView): string {
 export function remediesOf({ id, diverged }: TaskView, fleet: string): Printable[] {
   if (diverged === undefined) return [];
   const lines = diverged.remedies.map((each) => `  - ${withFleetOption(each, fleet)}`);
-  return [[colors.bold(`to let diverged task ${id} go on, do one of these`), ...lines]];
+  return [[colors.bold(`to let diverged task ${id} continue, do one of these`), ...lines]];
 }

@@ -44,17 +44,17 @@ export function addToken(program: Command): void {
     )
     .option(
       '--submit <type>',
-      'instead of operate: may submit tasks of a type, and read their status; may be repeated',
+      'allow submitting this task type and reading its status, without the scope operate; may be repeated',
       list(name('submit', 'type')),
     )
     .option(
       '--send <grant>',
-      'instead of operate: may send to open tasks of a type, like order or order#pay; may be repeated',
+      'allow messages to open tasks of a type, like order or order#pay, without the scope operate; may be repeated',
       list(messageGrant('send')),
     )
     .option(
       '--call <grant>',
-      'instead of operate: may call and create actors, like account or account#deposit; may be repeated',
+      'allow calling and creating actors, like account or account#deposit, without the scope operate; may be repeated',
       list(messageGrant('call')),
     )
     .addHelpText('after', help)

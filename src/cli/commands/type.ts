@@ -19,7 +19,7 @@ export function addType(program: Command): void {
     .argument('<type>', 'the task type', name('type', 'type'))
     .option(
       '--on-version <n>',
-      'only the steps of the tasks that have this version, and the calls that it ran',
+      'only the steps and calls of this version',
       integer('onVersion', { min: FIRST_VERSION }),
     )
     .action(onFleet(show));

@@ -101,7 +101,7 @@ export function checkPayload({ ports, settings }: Diagnostics): Finding {
   if (payloadBytesMax >= 2 * entryBytesMax) return ok('message size', found);
   const advice =
     `raise max_payload of the NATS server to ${2 * entryBytesMax} or more, ` +
-    `or give the agents ${names} of at most ${half}`;
+    `or set the agents' ${names} of at most ${half}`;
   return error('message size', found, advice);
 }
 

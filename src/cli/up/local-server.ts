@@ -23,7 +23,7 @@ export async function startLocalServer(
   if (port !== undefined && !(await isFree(port))) {
     throw new ConclaveError(
       'NATS_SERVER_FAILED',
-      `port ${port} is in use; give another --port, or none for a free one`,
+      `port ${port} is in use; choose another --port, or none for a free one`,
     );
   }
   const log = loggerOf(shared, 'nats-server');

@@ -64,7 +64,7 @@ export const metricList = {
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has capacity'),
   conclave_history_reach_seconds: gauge(
     'fleet',
-    'How far the completed and cancelled runs reach back; absent if none is kept',
+    'How far back the fleet still has all completed and cancelled runs; absent if none is kept',
   ),
   conclave_archive_records: gauge('fleet', 'Records in the archive, by kind: run, key', 'kind'),
   conclave_large_values: gauge('fleet', 'Large values that the fleet holds in the value stream'),
@@ -74,7 +74,7 @@ export const metricList = {
   ),
   conclave_cold_tasks: gauge(
     'fleet',
-    'Idle tasks that have left memory, and idle or ended ones that are held compressed',
+    'Idle tasks that have left memory, plus idle or ended tasks that are compressed in memory',
   ),
   conclave_segment_bytes: gauge(
     'fleet',
@@ -108,11 +108,7 @@ export const metricList = {
     '1 while the runs of a schedule keep failing or its ticks keep being skipped',
     'schedule',
   ),
-  conclave_source_position: gauge(
-    'fleet',
-    'The last sequence of its stream that a source has done',
-    'source',
-  ),
+  conclave_source_position: gauge('fleet', 'The last stream sequence that a source has processed', 'source'),
   conclave_source_lag_messages: gauge(
     'fleet',
     'Matching messages that a source has yet to read; absent while no agent can measure it',
@@ -144,7 +140,7 @@ export const metricList = {
   ),
   conclave_tasks_diverged: gauge(
     'fleet',
-    'Tasks that cannot follow their code, by type; types beyond the first 100 count as other',
+    'Diverged tasks, whose code does not match their journal, by type; types beyond the first 100 count as other',
     'type',
   ),
   conclave_tasks_submitted_total: counter('fleet', 'Submitted tasks'),
@@ -182,7 +178,7 @@ export const metricList = {
   ),
   conclave_task_messages_delayed: gauge(
     'fleet',
-    'Messages from tasks that wait for capacity in a mailbox, or for a task to hold a name',
+    'Deferred messages between tasks: the mailbox is full, or no task has the name yet',
   ),
   conclave_tasks_dropped_early_total: counter('fleet', 'Ended tasks dropped for space in the value stream'),
   conclave_tasks_reassigned_total: counter('fleet', 'Lost attempts whose task was queued again'),
@@ -195,18 +191,18 @@ export const metricList = {
   conclave_task_oldest_waiting_seconds: gauge('fleet', 'Age of the oldest pending task, or 0'),
   conclave_type_ready_tasks: gauge(
     'fleet',
-    'Pending tasks that no pause holds and for which the limits have capacity; types beyond the busiest 100 count as other',
+    'Pending tasks that are neither paused nor delayed by a limit; types beyond the busiest 100 count as other',
     'type',
   ),
-  conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
+  conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest ready task, or 0'),
   conclave_type_demand_tasks: gauge(
     'fleet',
-    'Ready tasks plus those that agents are running, to scale by; types beyond the busiest 100 count as other',
+    'Ready and running tasks, as a signal for autoscaling; types beyond the busiest 100 count as other',
     'type',
   ),
   conclave_step_seconds: histogram(
     'fleet',
-    'Time until a step had its result, with its own retries; numbers in names are folded, and beyond 40 steps of a type or 200 in all, the rest count as other',
+    'Time until a step had its result, including retries; names that differ only in numbers share a series; steps beyond 40 of a type or 200 in all count as other',
     runs,
     'type',
     'step',
@@ -236,7 +232,7 @@ export const metricList = {
   ),
   conclave_actor_call_seconds: histogram(
     'fleet',
-    'Time for which a call held its actor, with its steps and waits',
+    'Time for which a call occupied its actor, with its steps and waits',
     waits,
     ...byMethod,
   ),
@@ -247,7 +243,7 @@ export const metricList = {
   ),
   conclave_state_oldest_seconds: gauge(
     'fleet',
-    'Longest time that one of those has been in its state',
+    'Longest time that an open workflow or instance has been in this state',
     'state',
   ),
 
@@ -262,22 +258,22 @@ export const metricList = {
 
   conclave_limit_running: gauge(
     'fleet',
-    'Handlers running under a limit; for a kind of groups, in all its groups',
+    'Handlers running under a limit; for a KIND:* limit, the sum over its groups',
     'limit',
   ),
   conclave_limit_running_max: gauge(
     'fleet',
-    'Handlers that a limit allows at once; for a kind of groups, per group',
+    'Handlers that a limit allows at once; for a KIND:* limit, per group',
     'limit',
   ),
   conclave_limit_started: gauge(
     'fleet',
-    "Cost started in a rate limit's window; for a kind of groups, in all its groups",
+    "Cost started in a rate limit's window; for a KIND:* limit, the sum over its groups",
     'limit',
   ),
   conclave_limit_started_max: gauge(
     'fleet',
-    'Cost that a rate limit allows in a window; for a kind of groups, per group',
+    'Cost that a rate limit allows in a window; for a KIND:* limit, per group',
     'limit',
   ),
   conclave_limit_held_tasks: gauge('fleet', 'Pending tasks for which a limit has no capacity', 'limit'),

@@ -19,8 +19,7 @@ import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 export const lastTriesJsonSchema = {
   type: 'integer',
   minimum: 1,
-  description:
-    'only of a cancellation: how many steps between two tries get a last one, which `force` prevents',
+  description: 'only of a cancellation: how many steps in backoff get one last try, which `force` prevents',
 } as const;
 
 const changed = {
@@ -105,7 +104,7 @@ export const addBulkDelete = bulkRoute('delete', 'deleteTasks', 'Delete all matc
 export const addBulkRetry = bulkRoute(
   'retry',
   'retryTasks',
-  'Retry all matching failed tasks, or end their pauses between tries',
+  'Retry all matching failed tasks, or end their backoff',
 );
 
 function bulkRoute(change: BulkChange, operationId: string, summary: string) {

@@ -101,7 +101,7 @@ function awaiting(description: string, gives: JsonSchema, takesBatches = false):
         type: 'integer',
         minimum: 1,
         maximum: ANSWER_WAIT_MS_MAX,
-        description: `how long to wait for the answer; default ${ANSWER_WAIT_MS}`,
+        description: `how long to wait for the reply; default ${ANSWER_WAIT_MS}`,
       },
     }),
     response: {
@@ -134,7 +134,7 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
     operationId: 'requestSnapshot',
     summary: 'Send a request to a workflow or machine',
     schema: awaiting(
-      'Responds with the answer. For a machine, a token with the scope `read` also gets the first stored snapshot that includes the event.',
+      'Responds with the reply. For a machine, a token with the scope `read` also gets the first stored snapshot that includes the event.',
       ref('RequestAnswer'),
     ),
   });

@@ -126,12 +126,12 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
           type: 'string',
           enum: ['name'],
           description:
-            'goes on with the next task of the name, and has no `end`; `vacant` says that the name has no task with a state',
+            'continues with the next task of the name, and has no `end`; `vacant` says that the name has no task with a state',
         },
         events: {
           type: 'boolean',
           description:
-            'adds the events of an actor, as `start`, `emitted` and `missed`; the stream then goes on with the next actor of the name, and has no `end`',
+            'adds the events of an actor, as `start`, `emitted` and `missed`; the stream then continues with the next actor of the name, and has no `end`',
         },
       }),
       required: ['task_type', 'name'],

@@ -191,7 +191,7 @@ export function addExplanation(app: FastifyInstance, { reads, queries: fleet }: 
     tags: ['tasks'],
     summary: 'Explain the status of a task',
     description:
-      'For a waiting task, lists what prevents each agent from taking it, and the remedy. For a suspended one, follows its children to the one that holds it up.',
+      'For a waiting task, lists what prevents each agent from taking it, and the remedy. For a suspended one, follows its children to the one that causes the wait.',
     gives: answers('the explanation', ref('Explanation')),
     look: 'explanation',
     missing: (id) => fleet.missingTask(id),

@@ -29,7 +29,7 @@ export function addWorkflow(
   const schema = {
     operationId: 'getWorkflow',
     tags,
-    summary: "Get a task's saved values, unread messages and children",
+    summary: "Get a task's journal, checkpoints, unread messages and children",
     params,
     querystring: queries.workflow,
     gives: answers('a page of them', ref('Workflow')),

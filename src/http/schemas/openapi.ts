@@ -50,7 +50,7 @@ const problemSchema: JsonSchema = {
     reason: {
       type: 'string',
       description:
-        'why a request has no answer: completed, continued, cancelled, failed or skipped; or rate, if a rate limit has refused it',
+        'why a request has no reply: completed, continued, cancelled, failed or skipped; or rate, if a rate limit has refused it',
     },
   },
   additionalProperties: false,
@@ -80,7 +80,7 @@ const components = {
   RequestAnswer: dated({
     ...shapes.instance.schema,
     description:
-      "a machine's stored snapshot, and the answer to a request; for a workflow, or without the scope read, only task_id and answer",
+      "a machine's stored snapshot, and the reply to a request; for a workflow, or without the scope read, only task_id and answer",
     required: ['task_id'],
     properties: {
       ...shapes.instance.schema.properties,

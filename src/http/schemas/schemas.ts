@@ -207,7 +207,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     {
       id: {
         name: 'task_id',
-        description: 'the task, with those that continue it; or give a type and a name',
+        description: 'the task and its successors; or pass a type and a name',
       },
       type: { name: 'task_type', description: 'type of the task' },
       name: says('the token is for every task of that type that has this name, now or later'),

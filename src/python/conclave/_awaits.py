@@ -53,7 +53,7 @@ class _Watched(Coroutine[Any, Any, Any]):
     def __del__(self) -> None:
         if not self._is_used and self._events == self._awaits.events:
             self._inner.close()
-            advice = "write await before it, or give it to asyncio.create_task"
+            advice = "write await before it, or pass it to asyncio.create_task"
             self._awaits.mistake = self._awaits.mistake or f"{self._what} is never awaited; {advice}"
 
 

@@ -17,8 +17,7 @@ OPERATION = "cancel"
 class SendManyOptions(RecipientFilter, total=False):
     """The options of `send_many`, beside its filter."""
 
-    #: Names the whole operation for three days. A call with the same key, filter and message continues where the last
-    #: one stopped.
+    #: Identifies the operation for three days. A call with the same key, filter and message resumes it.
     idempotency_key: str
     #: The most tasks that get the message, over all calls with the key.
     limit: int
@@ -48,7 +47,7 @@ class SentMany:
     count: int
     #: The matching tasks that could not take the message, by reason.
     unreached: list[Unreached]
-    #: With `where`, the number of tasks that match the rest of the filter, but are left out as unindexed.
+    #: With `where`, the number of tasks that match the rest of the filter, but whose index is missing or outdated.
     unindexed: int
 
 

@@ -72,8 +72,7 @@ class ConnectOptions(TypedDict, total=False):
     tls_first: bool
     #: The prefix of a client's reply subjects, if your permissions require one.
     inbox_prefix: str
-    #: Keys from `conclave encryption key`, as a list or separated by commas. The first seals all that this process
-    #: sends to NATS, and all of them open. The entry `unsealed` stands for no encryption. A key needs the extra
+    #: Keys from `conclave encryption key`, as a list or separated by commas. The first key encrypts what this process sends to NATS, and any of them can decrypt. The entry `unsealed` stands for no encryption. A key needs the extra
     #: `encryption`.
     encryption_keys: str | Sequence[str]
     #: The path of a file with that list. It is read once.

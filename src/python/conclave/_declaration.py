@@ -119,7 +119,7 @@ def undeclared(what: str, pending: Sequence[str]) -> str:
 
 
 def uncommitted(pending: Sequence[str]) -> str:
-    choices = "give commits=True to the step that is the point of no return, or await commit() or undo_all() first"
+    choices = "set commits=True on the step that is the point of no return, or await commit() or undo_all() first"
     return f"the handler returns while it has the undos of {listed(pending)}; {choices}"
 
 

@@ -1,4 +1,4 @@
-"""`on_failure`: the workflow that the leader submits each time a task has failed for good."""
+"""`on_failure`: the workflow that the leader submits each time a task has failed permanently."""
 
 import hashlib
 import inspect
@@ -17,7 +17,7 @@ _SUFFIX = ":failed"
 
 @dataclass(frozen=True)
 class FailedTask:
-    """The task that an `on_failure` hook is told of."""
+    """The failed task, as an `on_failure` hook receives it."""
 
     #: The task's id.
     id: str
@@ -25,7 +25,7 @@ class FailedTask:
     type: str
     #: Its name, if it has one.
     name: str | None
-    #: Its payload as plain JSON. The task may have failed because its handler refused this.
+    #: Its payload as plain JSON. It is not validated, since an invalid payload may have caused the failure.
     payload: Any
     #: Its error, with the original's text and causes.
     error: Exception
@@ -37,7 +37,7 @@ class FailedTask:
     payload_version: int | None = field(default=None, compare=False)
 
 
-#: An `async def` that runs as a workflow after a task has failed for good.
+#: An `async def` that runs as a workflow after a task has failed permanently.
 OnFailure = Callable[[Context, FailedTask], Awaitable[object]]
 
 

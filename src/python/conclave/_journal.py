@@ -49,7 +49,7 @@ from ._wire import Blame, Changes, Completed, Mark, NamedOperation, Outcome
 from .errors import Cancelled, ConclaveError, RetryLater
 
 REMEDY = (
-    "deploy code that follows the task's records, guard the change with start_version, "
+    "deploy code that matches the task's journal, guard the change with start_version, "
     "or list added and removed work in changed (a renamed step would run again)"
 )
 _OPEN_CHILDREN_MAX = 1000

@@ -57,7 +57,7 @@ def losses_of(sent: Any, got: Any, place: Place) -> Losses:
         return
     is_raw = place.field is None and type(sent) in JSON_TYPES
     if type(sent) is not type(got) and not _is_conversion(sent, got, is_raw):
-        advice = "annotate it with its type, or give its step `returns=`, which a generic or mocked function needs"
+        advice = "annotate it with its type, or pass `returns=` to its step, which a generic or mocked function needs"
         yield place, f"is {type(sent).__name__}, and comes back as {type(got).__name__}; {advice}"
         if not isinstance(sent, type(got)):
             return

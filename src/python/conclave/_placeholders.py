@@ -37,7 +37,7 @@ def unresolved_result(class_name: str) -> Placeholder:
     text = f"the {class_name} of a step whose return annotation cannot be resolved"
 
     def refuse() -> NoReturn:
-        advice = "import its type at run time, as with `lazy from`, or give its step `returns=`"
+        advice = "import its type at run time, as with `lazy from`, or pass `returns=` to its step"
         raise DoNotRetry(f"{text} cannot be used; {advice}")
 
     return Placeholder(text, refuse)

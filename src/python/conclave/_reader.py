@@ -36,7 +36,7 @@ class Piece:
     kind: Literal["value", "log", "gap", "restart"]
     #: The attempt that wrote it.
     attempt: int
-    #: Its position in that attempt. For a `restart`, that of the last piece which still counts.
+    #: Its position in that attempt. For a `restart`, the position of the last piece that is not withdrawn.
     number: int
     #: For a `value`, what the handler wrote, as plain JSON.
     value: Any = None
@@ -44,7 +44,7 @@ class Piece:
     text: str = ""
     #: For a `log`, its fields.
     fields: dict[str, Any] = field(default_factory=dict)
-    #: The reader has had this piece before a `restart`, which withdrew it together with those of another step.
+    #: The reader has had this piece before. It comes again because a `restart` withdrew it along with another step's pieces.
     is_repeat: bool = False
 
     def withdraws(self, earlier: Piece) -> bool:

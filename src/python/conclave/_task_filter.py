@@ -58,7 +58,7 @@ class RecipientFilter(TypedDict, total=False):
     diverged: bool
     #: The task is suspended or diverged, and has an unread message.
     unread: bool
-    #: The run was cancelled, and has left steps undone.
+    #: The run was cancelled, and some of its steps have not run.
     unfinished: bool
 
 
@@ -85,7 +85,7 @@ class TaskFilter(CountFilter, total=False):
 class TaskList(list[dict[str, Any]]):
     """The views of tasks, as the wire protocol describes them."""
 
-    #: With `where`, the number of tasks that match the rest of the filter, but are left out as unindexed.
+    #: With `where`, the number of tasks that match the rest of the filter, but whose index is missing or outdated.
     unindexed: int = 0
 
 
@@ -95,7 +95,7 @@ class TaskCount:
 
     #: The number of matching tasks.
     total: int
-    #: With `where` or `by`, the number of tasks that match the rest of the filter, but are left out as unindexed.
+    #: With `where` or `by`, the number of tasks that match the rest of the filter, but whose index is missing or outdated.
     unindexed: int
     #: With `by`, the 1,000 most frequent values, each with its count. The most frequent one is first.
     groups: list[tuple[Any, int]]

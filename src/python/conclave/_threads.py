@@ -21,7 +21,7 @@ from ._output import Try, current_try
 
 #: The same bound as that of `asyncio.to_thread`.
 _THREADS_OF_ATTEMPT = 32
-_WAITS = f"waits for one of the {_THREADS_OF_ATTEMPT} threads of its attempt; to run more, give the worker `threads`"
+_WAITS = f"waits for one of the {_THREADS_OF_ATTEMPT} threads of its attempt; to run more, set the worker's `threads`"
 
 #: What a function has returned, or else what it has raised.
 _Outcome = tuple[Any, BaseException | None]

@@ -75,7 +75,7 @@ class App:
             version: The version of this code. An app may have several versions of a type.
             defaults: Options for each task of the type, however it is submitted.
             migrate: Converts a payload that an older version has submitted.
-            on_failure: A workflow that runs each time a task of the type has failed for good.
+            on_failure: A workflow that runs each time a task of the type has failed permanently.
         """
         _check_name(name, "task")
 
@@ -113,7 +113,7 @@ class App:
             version: The version of this code. An app may have several versions of a type.
             defaults: Options for each task of the type, however it is submitted.
             migrate: Converts a payload that an older version has submitted.
-            on_failure: A workflow that runs each time a task of the type has failed for good.
+            on_failure: A workflow that runs each time a task of the type has failed permanently.
             index: Up to eight fields by which the filter `where` finds runs. `ctx.index` changes them.
             errors: Exception classes that are final: a step that raises one is not retried.
             changed: The names of steps and waits that this code adds, removes or moves on purpose. `*` stands for any
@@ -121,7 +121,7 @@ class App:
             step_retries: The default of a step's `retries`.
             step_backoff: The default of a step's `backoff`.
             step_timeout: The default of a step's `timeout`.
-            strict_results: Leave it out. A step's result that fails validation always stops the task.
+            strict_results: Has no effect. A step's result that fails validation always stops the task.
             cleanup: How long the handler may run steps after its task is cancelled or has expired. With False, it stops
                 where it is. Default: seven days.
         """

@@ -48,8 +48,7 @@ class _UntypedStepOptions(TypedDict, total=False):
     #: The most tries after the first. `math.inf` has no limit. Default: as many as fit into an hour, or 3 for an
     #: invalid request.
     retries: float | None
-    #: The longest wait before the second try. It doubles with each try, up to 280 s, or up to 60 s if you set
-    #: `retries`.
+    #: The backoff before the second try, which jitter may shorten. It doubles with each try. The maximum is 280 s, or 60 s if you set `retries`.
     backoff: Duration | None
     #: The time limit of each try. Default: none.
     timeout: Duration | None
@@ -57,8 +56,7 @@ class _UntypedStepOptions(TypedDict, total=False):
     at_most_once: bool
     #: False lets the step begin and finish although its task is cancelled.
     cancellable: bool
-    #: Marks the point of no return. Its success forgets the undos, and a cancellation stops nothing until the next
-    #: wait.
+    #: Marks the point of no return. If the step succeeds, the run's undos are discarded. Once it has begun, a cancellation takes effect only at the next wait.
     commits: bool
 
 
@@ -197,7 +195,7 @@ class Context:
     """
     The first argument of a handler.
 
-    Steps, waits, children, messages and votes are operations, which only a workflow has. Await each. A replay finds an
+    Only a workflow can use operations: steps, waits, children, messages and votes. Await each of them. A replay finds an
     operation's outcome by its `name`, so a run may use each name only once.
     """
 
@@ -238,9 +236,7 @@ class Context:
         Whether the work should stop. Check it in a plain `def`, which cannot be interrupted; an `async def` gets
         `CancelledError`.
 
-        Inside a step, it is also true after the step's own timeout or cancellation. Once the function has seen it true,
-        its result is ignored. In a workflow's handler, it is true once that has got `Cancelled`. It is false in the
-        steps of the cleanup.
+        Inside a step, it is also true after the step's own timeout or cancellation. If a function has read True here, its result is ignored. In a workflow, it becomes True when `Cancelled` is raised, but is False inside the steps of the cleanup.
         """
         return self._host.is_cancelled
 
@@ -275,8 +271,7 @@ class Context:
 
     def now(self) -> datetime:
         """
-        Returns the time of the task's start, or of the latest outcome that the handler has got. A replay gets the same
-        time. It is refused inside a step.
+        A deterministic clock: returns the time at which the latest operation ended, or else the task's start. Do not call it inside a step, where it raises.
         """
         if current_try.get() is not None:
             raise invalid("now", "is for the handler; inside a step, use datetime.now")
@@ -559,7 +554,7 @@ class Context:
     ) -> SentMany:
         """
         Like `Fleet.send_many`, as one step with one journal entry. It needs no key: after a crash, it continues where
-        it was. The worker needs the NATS permission of a cancellation.
+        it was. The worker's NATS user must be permitted to cancel tasks, since both use one subject.
         """
         request = bulk_send_fields(type_of(type), message, _own_options_in(options))
         step = SendMany(_checked_name(name), self._handler, request, self._host.time)
@@ -639,7 +634,7 @@ class Context:
         return result
 
     def actor(self, type: str, name: str) -> ActorCalls:
-        """Addresses the actor with this type and key."""
+        """Addresses the actor with this type and name."""
         return ActorCalls(self, actor_address(type, name))
 
     def continue_as_new(self, payload: object = None) -> Any:

@@ -61,7 +61,7 @@ class RetryLater(ConclaveException):
 class Cancelled(asyncio.CancelledError, ConclaveException):
     """
     A workflow's task was cancelled, or has expired. Unlike the `CancelledError` of a suspension, this is an
-    `Exception`. In a run without undos, the block that handles it may run any operation.
+    `Exception`. In a run without undos, an `except` block may run further steps and waits.
     """
 
     # By this class's name, the leader knows that a cleanup has ended normally.
@@ -98,7 +98,7 @@ class TaskFailed(ConclaveException):
         self.id = id
         #: `failed` or `cancelled`.
         self.status = status
-        #: The steps that a cancelled run has left undone, or None if it is not unfinished.
+        #: The steps that a cancelled run has not run, or None if the run is not unfinished.
         self.unfinished: list[str] | None = None
 
 

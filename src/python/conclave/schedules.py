@@ -34,7 +34,7 @@ class ScheduleOptions(TaskOptions, total=False):
     timezone: str | ZoneInfo
     #: The time between two ticks, at least a second.
     every: Duration
-    #: Also tick while one of its tasks is open. Default: such a tick is skipped.
+    #: Submits a task even while the schedule's previous task is open. Default: such a tick is skipped.
     overlap: bool
     #: A tick whose task cannot start within this time does not run.
     late: Duration

@@ -63,11 +63,11 @@ class DaemonOptions(TypedDict, total=False):
 
 
 class BackoffOptions(TypedDict, total=False):
-    """The wait before a retry. It doubles with each retry, and jitter shortens it by up to half."""
+    """The backoff before a retry. It doubles with each retry, and jitter shortens it by up to half."""
 
-    #: The wait before the first retry.
+    #: The backoff before the first retry.
     first: Duration
-    #: The longest wait.
+    #: The longest backoff.
     max: Duration
 
 
@@ -90,7 +90,7 @@ class TaskOptions(TypedDict, total=False):
     #: The most retries after failed attempts. Default: 3, or as many as fit into an hour if the task's service is down
     #: or another task has begun it.
     max_retries: int
-    #: The wait before a retry. A duration alone is the wait before the first one.
+    #: The backoff before a retry. A single duration sets the first backoff.
     backoff: Duration | BackoffOptions
     #: An attempt that runs longer is stopped, and counts as failed. Default: no limit.
     timeout: Duration

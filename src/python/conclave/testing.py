@@ -51,8 +51,7 @@ class FakeContext[P, R]:
     Steps run, and get twenty tries by default, without a backoff. Their results and errors pass through their stored
     form. Each undo runs as the step `NAME (undo)`.
 
-    Operations end in this order: the given messages, then running steps for at most a second, then the earliest
-    deadline, which advances the time. If nothing can end, `run` raises `WouldWait`.
+    When the handler waits, the supplied messages are delivered first. Then running steps get up to a second to finish. Then the time jumps to the earliest deadline. If there is none, `run` raises `WouldWait`.
     """
 
     def __init__(
@@ -120,8 +119,7 @@ class FakeContext[P, R]:
         self.saves: dict[str, Any] = {}
         #: The `type` and `payload` of each `start`, by the name of the operation.
         self.started: dict[str, Json] = {}
-        #: The `to` and `message` of each `send` and `send_many`, by the name of the operation. For a `send_many`, `to`
-        #: has its filter and options, and its result counts no task unless `results` has one.
+        #: The `to` and `message` of each `send` and `send_many`, by the name of the operation. For a `send_many`, `to` has its filter and options. It returns a count of 0, unless `results` replaces it.
         self.sent: dict[str, Json] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
@@ -342,7 +340,7 @@ class FakeContext[P, R]:
     async def _other_task(self, operation: Call | Request) -> Any:
         if operation.name not in self._results:
             until = self._deadline(operation.timeout_ms if isinstance(operation, Request) else None)
-            await self._order.wait(until, f"{phrase_of(operation.open_wait)}; give its outcome in results")
+            await self._order.wait(until, f"{phrase_of(operation.open_wait)}; supply its outcome in results")
             return operation.result(None, {"mark": "timedOut"})
         sent = operation.task["payload"] if isinstance(operation, Call) else operation.send["message"]
         try:
@@ -357,7 +355,7 @@ class FakeContext[P, R]:
 
     async def _vote(self, ask: Ask) -> ProposalResult:
         if ask.name not in self._results:
-            await self._order.wait(math.inf, f"{phrase_of(ask.open_wait)}; give its outcome in results")
+            await self._order.wait(math.inf, f"{phrase_of(ask.open_wait)}; supply its outcome in results")
         given = await self._order.work(self._given(ask.name, ask.proposal["data"]))
         if isinstance(given, ProposalResult):
             return given
@@ -370,7 +368,7 @@ class FakeContext[P, R]:
             data = json_of(message)
             return receive.types is None or (isinstance(data, dict) and data.get("type") in receive.types)
 
-        until, advice = self._deadline(receive.timeout_ms), f"{phrase_of(receive.open_wait)}; give one in messages"
+        until, advice = self._deadline(receive.timeout_ms), f"{phrase_of(receive.open_wait)}; supply one in messages"
         while (message := await self._order.wait(until, advice, takes)) is not TIMED_OUT:
             try:
                 return receive.result(message, {"message": {"number": 0, "at": self.time, "type": None}})

@@ -56,13 +56,13 @@ class Worker:
             servers: The URLs of NATS servers, as a list or separated by commas. Default: `CONCLAVE_SERVERS`, else
                 `NATS_URL`, else `nats://127.0.0.1:4222`.
             id: The agent's id, unique in the fleet. Default: `CONCLAVE_AGENT_ID`, or a new one.
-            slots: How many handlers run at once. Default: ten, and one more beside each that seems to hang.
+            slots: How many handlers run at once. Default: ten, plus one for each handler that seems to hang.
             capabilities: What tasks can require of this agent.
             labels: Texts that describe the agent to operators.
             drain: How long running handlers may continue after `stop`.
             threads: How many threads all plain functions share. Default: each attempt has up to 32 of its own.
             max_silence: How long a call may hold the GIL before the worker is declared dead.
-            retired: The worker gets only the tasks that need its code.
+            retired: The worker gets only the tasks that need its version of the code.
         """
         if not app.handlers and app.voter is None:
             raise invalid("app", "has no handlers; add one with @app.task() or @app.workflow()")
@@ -115,7 +115,7 @@ class Worker:
 
     async def serve(self) -> None:
         """
-        Like `run`, on the current event loop, which must come from `conclave.new_event_loop`. It takes no signals, and
+        Like `run`, on the current event loop, which must come from `conclave.new_event_loop`. It handles no signals, and
         never exits the process. Cancelling it calls `stop`, and takes effect when the worker has left.
         """
         try:

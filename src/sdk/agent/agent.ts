@@ -91,8 +91,8 @@ export class Agent {
   }
 
   /**
-   * Leaves the fleet gracefully, within `leaveGraceMs`. The agent accepts no new tasks, finishes those it can and hands back the
-   * rest. A handler that ignores its abort signal keeps running, but its result is discarded.
+   * Leaves the fleet gracefully, within `leaveGraceMs`. The agent accepts no new tasks, finishes those that it can, and requeues the rest.
+   * A handler that ignores its abort signal keeps running, but its result is discarded.
    */
   async leave(): Promise<void> {
     this.#node.leave();

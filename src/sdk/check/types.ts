@@ -8,7 +8,10 @@ import type { TaskHandler } from '../definition/binding.ts';
 export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, Handler>>;
 
 export interface HandlerCheckOptions extends CheckOptions {
-  /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer I/O outside steps. */
+  /**
+   * How long one replay may take before its task counts as `undecided`. Default one minute, or more if the journal shows that the task's
+   * I/O outside steps took longer.
+   */
   readonly taskTimeoutMs?: number | undefined;
   /** Ids of tasks to leave out, and `schedule:NAME` for a schedule. Default none. */
   readonly ignore?: readonly string[] | undefined;
@@ -48,13 +51,16 @@ export interface ReplayGroup {
 export interface HandlerCheckReport {
   /** No task diverges or is refused, and no instance is stuck. */
   readonly ok: boolean;
-  /** The numbers of open workflows by verdict: `follows`, `adds`, `diverges`, `refused` and `undecided`. The last two include other tasks and schedules. */
+  /** The number of open workflows with each verdict. `refused` and `undecided` also count other tasks and schedules. */
   readonly counts: Readonly<Record<ReplayVerdict, number>>;
-  /** The numbers of open tasks that were not replayed, since they use `save` or `saved` (`checkpoints`), or have no recorded step or wait (`withoutSteps`). */
+  /**
+   * The numbers of open tasks that were not replayed, because they use `save` or `saved` (`checkpoints`), or have no recorded step or wait
+   * (`withoutSteps`).
+   */
   readonly skipped: { readonly checkpoints: number; readonly withoutSteps: number };
   /**
-   * The workflows in groups of `{ type, version, isStrict, verdict, expected, instead, reason, count, examples }`, the worst first. Each
-   * of up to five examples has `id` and `name`.
+   * The workflows in groups of `{ type, version, isStrict, verdict, expected, instead, reason, count, examples }`, the worst first. A
+   * group has up to five `examples`, each with `id` and `name`.
    */
   readonly groups: readonly ReplayGroup[];
   /** The result for the stored states of the actors and machines among the handlers. */
@@ -62,8 +68,8 @@ export interface HandlerCheckReport {
   /** Risks that do not affect `ok`, each with its remedy, such as a source that seems to be renamed. Absent if there are none. */
   readonly warnings?: readonly string[];
   /**
-   * The open tasks whose own handler is not among those given. `version` has run them or is needed by them, and is null if the type has no
-   * handler at all. It does not affect `ok`, and is absent if there are none.
+   * The open tasks for which you passed no handler. `version` is the version that they need, or null if you passed no handler of that type
+   * at all. They do not affect `ok`.
    */
   readonly unhandled?: readonly {
     readonly type: string;

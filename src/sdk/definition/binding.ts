@@ -92,7 +92,7 @@ export function bindingsIn(tasks: Listed = {}, fields: FieldProblem[]): Binding[
       fields.push(otherRelease(`tasks.${type}`, { type, handler }));
     else bindings.push(bindingOf({ type, handler }));
   for (const type of inheritedNames(tasks))
-    fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
+    fields.push({ field: `tasks.${type}`, message: 'is inherited: pass the handlers in a plain object' });
   return bindings;
 }
 

@@ -25,7 +25,7 @@ export interface FailedTask {
   readonly type: string;
   /** The task's name, if it has one. */
   readonly name?: string;
-  /** The payload as it was submitted. Neither the schema nor `migrate` has seen it, since either may be what refused it. */
+  /** The payload as it was submitted. It has not passed through the schema or `migrate`, because either may have caused the failure. */
   readonly payload: unknown;
   /** The version of the type that submitted the payload. Absent if the task named none, as with version 1. */
   readonly payloadVersion?: number;
@@ -46,9 +46,7 @@ export type FailureHandler = (failed: FailedTask, context: Omit<TaskContext, 'co
 
 /** The options of a type's `handle`. */
 export interface HandleOptions {
-  /**
-   * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Default none.
-   */
+  /** Runs as the workflow `TYPE:failed` each time a task of this type fails permanently, whatever the cause. Default none. */
   readonly onFailure?: FailureHandler | undefined;
 }
 

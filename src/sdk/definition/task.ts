@@ -25,9 +25,10 @@ import type { IndexFields } from './indexing.ts';
  * Its handler has no steps or waits. For those, use `defineWorkflow`.
  *
  * ```ts
- * const scan = defineTask('scan', { payload: z.object({ path: z.string() }), result: z.object({ found: z.number() }) });
- * await joinFleet({ id: 'ada', tasks: [scan.handle(async ({ payload }) => ({ found: await count(payload.path) }))] });
- * const { found } = await (await fleet.submit(scan, { path: '/etc' })).result();
+ * const scan = defineTask('scan', {
+ *   payload: z.object({ path: z.string() }),
+ *   result: z.object({ found: z.number() }),
+ * });
  * ```
  */
 export function defineTask<
@@ -45,11 +46,14 @@ export function defineTask<
 }
 
 /**
- * Defines a type of workflows: tasks whose handler has steps and waits. Throws `INVALID`.
+ * Defines a workflow type. Its handler has steps and waits, and must be deterministic, because it is replayed from the task's journal.
+ * Throws `INVALID`.
  *
  * ```ts
- * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined } });
- * const handler = order.handle(async ({ payload }, { step }) => step('charge', () => charge(payload.cart, `charge-${payload.cart}`)));
+ * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }) });
+ * const handler = order.handle(({ payload: { cart } }, { step }) =>
+ *   step('charge', () => charge(cart, `charge-${cart}`)),
+ * );
  * ```
  */
 export function defineWorkflow<

@@ -40,24 +40,28 @@ export interface TaskTypeOptions<
    */
   readonly approval?: TaskApproval | PayloadFunctions<Payload>['approval'] | undefined;
   /**
-   * Raise it when earlier code could not continue or understand the tasks of this code. A task goes only to agents with at least the
-   * version that has run it, submitted it or sent it an unread message. Default 1.
+   * The version of the type. Raise it when older code could not handle the tasks of this code. A task then requires the highest version
+   * that has submitted it, run it, or sent it a message that is still unread. Default 1.
    */
   readonly version?: number | undefined;
   /**
-   * Converts an older payload, before the schema and in every attempt. `fromVersion` is the task's `minVersion`. It is null if the task has
-   * none, as from version 1, and the payload's shape must then decide. A throw refuses the payload. Default none.
+   * Converts the payload of an older version. It runs in every attempt, before the schema. `fromVersion` is the task's `minVersion`, or
+   * null if the task has none, as with version 1. In that case, inspect the payload's shape. If the function throws, the payload is
+   * refused.
    */
   readonly migrate?: PayloadFunctions['migrate'] | undefined;
   /**
-   * With `'exact'`, the values that are sent and received with this type, and the results of steps, keep their dates, maps, sets, bytes,
-   * big integers and `undefined`. A run keeps the `values` with which it has begun. Default `'exact'`; but unless that is given, a plain
-   * task also goes to an agent that reads only the JSON.
+   * With `'exact'`, payloads, messages, results and step results keep their dates, maps, sets, bytes, big integers and `undefined`. With
+   * `'json'`, they are plain JSON. Changing the option does not affect runs that have begun. The default is `'exact'`, but unless you set
+   * it explicitly, a plain task may also go to an agent that reads only JSON.
    */
   readonly values?: ValuesOption;
-  /** The `Temporal` of a polyfill, whose classes exact values then come back with. Default: the global `Temporal`. */
+  /** A polyfill's `Temporal`. Stored Temporal values are then restored as instances of its classes. Default: the global `Temporal`. */
   readonly temporal?: TemporalOption;
-  /** The expected errors, such as `{ CardDeclined }`. They are answers, so neither a step nor the task is retried for them, and they keep their classes in a replay. Default none. */
+  /**
+   * The expected errors, such as `{ CardDeclined }`. They are final, so neither a step nor the task is retried for them. They keep their
+   * classes in a replay. Default none.
+   */
   readonly errors?: ErrorClasses | undefined;
 }
 
@@ -80,18 +84,18 @@ export interface WorkflowTypeOptions<
   /** False: a cancellation stops a run where it is, and no further step runs. Default: the handler gets `Cancelled`, and cleans up. */
   readonly cleanup?: false | undefined;
   /**
-   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
-   * other code. With `'lenient'`, steps match by name, and new ones run. Default `'strict'`.
+   * With `'strict'`, a replay must reach every journal entry before a new step runs. Otherwise the task diverges, and waits for code that
+   * matches. With `'lenient'`, steps are matched by name, and new steps simply run. Default `'strict'`.
    */
   readonly replay?: 'strict' | 'lenient' | undefined;
   /**
-   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
-   * delays nor requires them. `*` stands for any text. Default none.
+   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay exempts
+   * them from its check. `*` stands for any text. Default none.
    */
   readonly changed?: readonly string[] | undefined;
   /**
-   * Options for each step, merged by key under its own. They do not apply to an inner step or a step of `conclave/ai`.
-   * Default: a step is tried for an hour.
+   * Default options for the steps. A step's own options override them one by one. They do not apply to nested steps, or to the steps of
+   * `conclave/ai`. Default: a step is tried for an hour.
    */
   readonly steps?: StepDefaults | undefined;
 }
@@ -125,9 +129,9 @@ export interface TaskType<
   readonly result: StandardSchema<ResultInput, Result> | null;
   /** Schema of the messages, or null to accept any value. */
   readonly messages?: StandardSchema<MessageInput, Message> | null;
-  /** Schemas of the replies, if any were given. */
+  /** Schemas of the replies, if the type has any. */
   readonly answers?: Answers;
-  /** The version given to `defineTask`. Default 1. */
+  /** The version passed to `defineTask`. Default 1. */
   readonly version?: number;
   /** Absent in a type with `values: 'json'`. */
   readonly values?: 'exact';

@@ -24,26 +24,29 @@ export interface BulkOptions {
   readonly dryRun?: boolean | undefined;
   /** The `before` returned by a dry run. Tasks that changed after that run are skipped. Default: now. */
   readonly before?: number | undefined;
-  /** With `where`: leaves out the unindexed tasks. Default: the change is refused with `CONFLICT` while one of them is open. */
+  /** With `where`, skips tasks whose index is missing or outdated. By default, the call throws `CONFLICT` while such a task is open. */
   readonly skipUnindexed?: boolean | undefined;
   /**
-   * Cancels without cleanups or last tries. Includes actors, and discards their state, if the selection has `ids`, `type`, `name`, `tag`,
-   * `group` or `all`. Default false.
+   * Cancels without a cleanup or a further try. It also cancels actors and discards their state, but only if the selection has `ids`,
+   * `type`, `name`, `tag`, `group` or `all`. Default false.
    */
   readonly force?: boolean | undefined;
 }
 
 export interface BulkCancelOptions extends BulkOptions {
-  /** In a fleet that a restore holds, a run that has begun needs either `force` or this, which lets it clean up. Default false. */
+  /**
+   * While the fleet is held after a restore, cancelling a run that has begun needs either this or `force`. With this option, the run
+   * cleans up. Default false.
+   */
   readonly cleanup?: boolean | undefined;
 }
 
 export interface BulkRetryOptions extends Omit<BulkOptions, 'force'> {
-  /** Also takes the tasks whose `onFailure` is open or has begun a step, and so may undo their work. Default false. */
+  /** Also retries tasks whose `onFailure` hook is open or has begun a step, and so may have undone their work. Default false. */
   readonly despiteHook?: boolean | undefined;
-  /** Also takes the tasks whose vote expired without a rejecting ballot, and opens a new vote for each. Default false. */
+  /** Also retries tasks whose approval vote expired without a rejection, and opens a new vote for each. Default false. */
   readonly askAgain?: boolean | undefined;
-  /** Instead of retrying failed tasks, ends the pauses between tries of the matching tasks and of those that they wait for. Default false. */
+  /** Ends the backoff of the matching tasks, and of the tasks that they wait for. No failed task is retried. Default false. */
   readonly now?: boolean | undefined;
 }
 
@@ -52,15 +55,24 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
-  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and those that the next fields count. Absent if there are none. */
+  /**
+   * Number of matching tasks that were skipped, including those that the other `skipped` fields count. A retry skips children whose parent
+   * no longer waits for them. A deletion skips tasks that have an open successor.
+   */
   readonly skipped?: number;
-  /** Only with `where`: number of tasks that match the rest of the filter, and were left out because they are unindexed. */
+  /** Only with `where`: number of tasks that match the rest of the filter, but were skipped because their index is missing or outdated. */
   readonly unindexed?: number;
-  /** Number of actors that keep their state and calls: see the option `force`. Absent if there are none. */
+  /** Number of actors that were skipped because `force` was not set. Absent if there are none. */
   readonly skippedActors?: number;
-  /** Number of instances that a cancellation without `force` leaves out, because they have begun a promise and have no `cancelEvent`. Absent if there are none. */
+  /**
+   * Number of instances that a cancellation skipped because they need `force`. They have started a promise, and have no `cancelEvent`.
+   * Absent if there are none.
+   */
   readonly skippedInstances?: number;
-  /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, or was retried since. Absent if there are none. */
+  /**
+   * Number of failure hooks and their descendants that a retry skipped, because the hook's own task has been retried. Absent if there are
+   * none.
+   */
   readonly skippedHooks?: number;
   /** Number of tasks that a retry leaves out because they need `despiteHook`. Absent if there are none. */
   readonly skippedAfterHook?: number;
@@ -72,9 +84,11 @@ export interface BulkResult {
   readonly actors?: number;
   /** Only from a dry run: how many of the tasks would lose calls or messages that they have not read. Absent if there are none. */
   readonly withUnread?: number;
-  /** Only from a cancellation: how many steps between two tries get a last one, which `force` prevents. Absent if there are none. */
+  /** Only from a cancellation: how many steps in backoff get one last try. `force` prevents those tries. Absent if there are none. */
   readonly lastTries?: number;
-  /** Only from a dry run that finds tasks: these counts for up to 100 types, first those with actors or unread messages, and then the largest. */
+  /**
+   * Only from a dry run: the counts by type, for up to 100 types. Types with actors or unread messages come first, and then the largest.
+   */
   readonly types?: readonly {
     readonly type: string;
     readonly count: number;

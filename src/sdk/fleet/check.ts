@@ -17,7 +17,7 @@ export async function check(
     if (checkInstances !== undefined) return await checkInstances(session, { signal: signalIn(options) });
     throw invalidField(
       'type',
-      'must be what defineMachine returns, or defineActor; for a workflow, give the result of its `handle`',
+      'must be what defineMachine returns, or defineActor; for a workflow, pass the result of its `handle`',
     );
   }
   const { checkHandlers } = await import('../check/check-handlers.ts');

@@ -12,9 +12,9 @@ export interface HistoryOptions {
   readonly order?: 'oldest' | 'newest' | undefined;
   /** At most 500, and fewer if they are large. Default 100. */
   readonly limit?: number | undefined;
-  /** `next` of the previous page, or the number of the entry to continue behind, as text. */
+  /** `next` of the previous page, or the number of the entry after which to continue, as text. */
   readonly cursor?: string | undefined;
-  /** Data whose JSON text has more characters than this is null, beside a `preview`. Default: no limit. */
+  /** Replaces data whose JSON text has more characters than this by null and a `preview`. Default: no limit. */
   readonly preview?: number | undefined;
 }
 

@@ -8,14 +8,17 @@ import type { FleetSession } from './session.ts';
 import { readSlowly } from './slow-reads.ts';
 
 export interface MigrateOptions {
-  /** Only counts, as `remaining`. Default false. */
+  /** Changes nothing, and returns the number of outdated tasks as `remaining`. Default false. */
   readonly dryRun?: boolean | undefined;
-  /** Called after each batch, and each second while one takes longer. `waitsFor` is then the id of one of its tasks. Default none. */
+  /**
+   * Called after each batch, and every second during a slow batch. In that case, `waitsFor` is the id of a task that the batch waits for.
+   * Default none.
+   */
   readonly onProgress?: ((progress: { count: number; total: number; waitsFor?: string }) => void) | undefined;
 }
 
 export interface MigrateResult {
-  /** Number of tasks that have run for the migration, without the `failed` ones. */
+  /** Number of tasks that were migrated. */
   readonly count: number;
   /** The tasks whose attempt has failed or diverged. The migration has stopped after their batch. */
   readonly failed: readonly string[];

@@ -41,8 +41,8 @@ import type { EncryptionOptions } from '../options/encryption-keys.ts';
 
 export interface ConnectOptions extends NatsAuth, BroughtConnections, EncryptionOptions {
   /**
-   * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. Credentials in an address (`nats://user:secret@host`) are used if
-   * no others are given.
+   * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. Credentials in an address (`nats://user:secret@host`) are used unless you
+   * pass others.
    */
   readonly servers?: string | readonly string[] | undefined;
   /** Ignores the addresses that a NATS cluster advertises. It does not apply to `connection`. Default false. */
@@ -50,9 +50,9 @@ export interface ConnectOptions extends NatsAuth, BroughtConnections, Encryption
   /** Name of the fleet: 1–63 of `A-Za-z0-9_-`. Default `default`. */
   readonly fleet?: string | undefined;
   /**
-   * How long a call retries without a leader or a reply. Default 15 s, extended by up to 45 s while an electable agent is present.
-   * A write retries for at most two minutes (`requestWindowMs`) and then throws `TIMEOUT`; it may or may not have taken effect.
-   * Tasks with an `idempotencyKey` are safe to submit again.
+   * How long a call retries while it gets no reply from a leader. Default 15 s, or up to 60 s while an electable agent is present. A write
+   * that throws `TIMEOUT` may have taken effect, so repeat it only with an `idempotencyKey`. No write is retried beyond `requestWindowMs`
+   * (two minutes).
    */
   readonly timeoutMs?: number | undefined;
   /** Prefix of reply subjects, if your permissions require one. Default `_INBOX`. */
@@ -60,27 +60,26 @@ export interface ConnectOptions extends NatsAuth, BroughtConnections, Encryption
   /** JetStream domain of the ledger, if it is not the server's own. */
   readonly jetstreamDomain?: string | undefined;
   /**
-   * `always` if your NATS servers have `sync_interval: always`, otherwise `lazy`. Servers do not report this setting, so without
-   * the option the status shows it as unknown.
+   * `always` if your NATS servers have `sync_interval: always`, otherwise `lazy`. Servers do not report this setting, so the status shows
+   * it as unknown unless you pass it.
    */
   readonly fsync?: Fsync['policy'] | undefined;
-  /** The source of `fsync`, shown in the status: `started` if this program wrote the server's configuration. Default `asserted`. */
+  /**
+   * How the value of `fsync` is known, as the status shows it. Pass `started` if this program configured the server. Default `asserted`.
+   */
   readonly fsyncSource?: Fsync['source'] | undefined;
   /**
-   * Those of an electable agent are stored for the whole fleet. A client's `maxRetries`, `quorum` and `proposalTimeoutMs` are the defaults
-   * for its own requests.
+   * If an electable agent passes settings, they are stored and apply to the whole fleet. A client's `maxRetries`, `quorum` and
+   * `proposalTimeoutMs` are the defaults for its own requests.
    */
   readonly settings?: GivenSettings | undefined;
-  /**
-   * The `@opentelemetry/api` module. Each task and call then joins the trace in which it is made, and its code runs in that trace.
-   * Default: no tracing.
-   */
+  /** The `@opentelemetry/api` module. Each task and call then becomes part of the caller's active trace. Default: no tracing. */
   readonly openTelemetry?: OpenTelemetryApi | undefined;
   /** Whether the trace's `baggage` is stored with tasks and messages too. It may contain visitors' data. Default false. */
   readonly baggage?: boolean | undefined;
   /**
-   * Called for each task and message that this client sends. Returns up to 2 KiB of strings, such as `{ tenant }`, which code reads as
-   * `carried`. Default none.
+   * Returns context to propagate with each task and message that this client sends, such as `{ tenant }`: at most 2 KiB of strings.
+   * Handlers read it as `carried`.
    */
   readonly carried?: (() => CarriedInput | undefined) | undefined;
   /** A logger like pino. Default: errors and warnings go to standard error as JSON lines. */
@@ -96,8 +95,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Elections prefer agents with a higher priority. Also the agent's weight in votes by priority. Default 0. */
   readonly priority?: number | undefined;
   /**
-   * How many tasks of any kind the agent runs at once. Without it, the agent runs one plain task or bare handler at a time, and beside it
-   * up to ten workflows, and ten actors or machines.
+   * How many tasks of any kind the agent runs at once. By default it has three pools: one slot for plain tasks and bare handlers, ten for
+   * workflows, and ten for actors and machines.
    */
   readonly slots?: number | undefined;
   /** Whether the agent may lead. Default true. */
@@ -105,8 +104,9 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Joins as if `fleet.retire` had been called for it, so that a restart gives it no new tasks. Default false. */
   readonly retired?: boolean | undefined;
   /**
-   * How long the agent may be silent, as with a blocked event loop, before it is declared dead. Its tasks wait as long if its host
-   * freezes. At most an hour. Default: 30 s, unless the fleet gives `deadAfterIntervals`. That many heartbeats are the minimum.
+   * How long the agent may be silent, as with a blocked event loop, before it is declared dead. If its host freezes, its tasks wait this
+   * long to be reassigned. At most an hour, and never less than `deadAfterIntervals` heartbeats. Default: 30 s, unless the fleet sets
+   * `deadAfterIntervals`.
    */
   readonly maxSilenceMs?: number | undefined;
   /** Labels shown with the agent. Keys follow the rules for ids; values have up to 255 characters. Default none. */
@@ -118,8 +118,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, Handler>> | undefined;
   /**
-   * Hooks that surround each attempt, each run of a method and each try of a step, the first outermost. The work runs in the hook's async
-   * context. A hook learns the outcome, but cannot change, delay or prevent it. Default none.
+   * Hooks that wrap each attempt, each actor call and each try of a step. The first hook is the outermost. The work runs in the hook's
+   * async context. A hook learns the outcome, but cannot change, delay or prevent it. Default none.
    */
   readonly around?: readonly AroundHook[] | undefined;
   /** Gets each line that this agent's handlers log, with its task. A replay repeats none. Default none. */
@@ -127,8 +127,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Votes on proposals. Without this function the agent is no voter, and fills no seat of a panel. */
   readonly vote?: VoteHandler | undefined;
   /**
-   * Called when this agent starts to lead, and aborted through its `signal` when it stops. Calls in one process never overlap. If
-   * it throws, it is called again after a backoff. An agent with it ranks above any without it. Default none.
+   * Called when this agent starts to lead, and aborted through its `signal` when it stops. Calls in one process never overlap. If it
+   * throws, it is called again after a backoff. Elections prefer agents that have this function to all others. Default none.
    */
   readonly whileLeading?: WhileLeading | undefined;
   /**
@@ -142,8 +142,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly joinTimeoutMs?: number | undefined;
   /**
-   * Whether this agent creates the ledger if the fleet has none. Otherwise it waits for `conclave init`, since a server's wrong
-   * key or folder can hide the existing ledger. Default: only on Conclave's own server, or on loopback without a login.
+   * Whether this agent creates the ledger if the fleet has none. Otherwise it waits for `conclave init`, because a server with a wrong key
+   * or data folder can make an existing ledger look missing. Default: only on Conclave's own server, or on loopback without a login.
    */
   readonly createLedger?: boolean | undefined;
   /** Number of ledger replicas, if this agent creates the ledger. Default 3, or 1 if the server refuses that. */

@@ -5,7 +5,7 @@ import type { Definition } from '../definition/definition.ts';
 import type { FleetSession } from './session.ts';
 
 export interface StatechartFilter {
-  /** Only the machine of this task type, with its `shape` and its instances by state. */
+  /** Returns only the machine of this task type. The result then includes its chart (`shape`), and counts its instances by state. */
   readonly type?: string | undefined;
   /** The shape of this version, if it is stored. Default: the highest. */
   readonly version?: number | undefined;
@@ -41,7 +41,7 @@ export interface CheckReport {
   readonly checked: number;
   /** Number of those that the code could not continue. */
   readonly stuck: number;
-  /** Those instances in groups, largest first. Each of up to five examples has `id`, `name`, `version` and `reason`. */
+  /** Those instances in groups, largest first. A group has up to five `examples`, each with `id`, `name`, `version` and `reason`. */
   readonly states: readonly {
     readonly type: string;
     /** The active leaf states, as dotted paths. Empty for instances that have not started. */
@@ -50,7 +50,7 @@ export interface CheckReport {
     /** Up to five, with as many different reasons as possible. */
     readonly examples: readonly StuckInstance[];
   }[];
-  /** What the check could not decide about instances that go on. Absent if there is nothing. */
+  /** Possible problems that the check could not decide, in instances that are not stuck. */
   readonly warnings?: readonly string[];
 }
 

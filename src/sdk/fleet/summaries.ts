@@ -6,7 +6,7 @@ import type { FleetSession } from './session.ts';
 import { readSlowly } from './slow-reads.ts';
 
 export interface TypeSummaryOptions {
-  /** Counts and measures only the steps of the tasks that have this version, and the calls that it ran. */
+  /** Restricts the statistics of steps and calls to this version of the type. */
   readonly onVersion?: number | undefined;
 }
 

@@ -143,7 +143,7 @@ export async function cancelTask(
     onLastTries = (count: number) =>
       log.warn(
         { task: id },
-        `the cancellation gives a last try to ${counted(count, 'step')} between two tries; force prevents that`,
+        `the cancellation gives a last try to ${counted(count, 'step')} in backoff; force prevents that`,
       ),
   } = options;
   const sent = sends.flushRequests();

@@ -8,11 +8,11 @@ export interface Work {
   readonly kind: 'attempt' | 'call' | 'step';
   /** The task's type, the method, or the step. */
   readonly name: string;
-  /** From 1: the number of the attempt, or of the step's try. That of a call grows only with crashes. */
+  /** The number of the attempt, or of the step's try, from 1. For an actor's call, it grows only after a crash. */
   readonly try: number;
   /** The task, with its payload as JSON, before any schema. */
   readonly task: RunningTask;
-  /** What the task carries or, in an actor, the call. The same as `task.carried`. */
+  /** The context that was propagated with the task, or with the actor's call. The same as `task.carried`. */
   readonly carried: Carried;
 }
 
@@ -24,7 +24,10 @@ export interface WorkOutcome {
   readonly error?: unknown;
 }
 
-/** Calls `run` synchronously, in the async context that the work is to have. `run` never rejects, and the hook's result is ignored. */
+/**
+ * A hook must call `run` synchronously, in the async context that the work should have. `run` never rejects, and the hook's result is
+ * ignored.
+ */
 export type AroundHook = (work: Work, run: () => Promise<WorkOutcome>) => unknown;
 
 /** A line that a handler, method or machine has logged. */

@@ -53,7 +53,7 @@ export interface Replayed {
   task(id: string): TaskView | null;
   proposal(id: string): ProposalView | null;
   agent(id: string): AgentView | null;
-  /** As `fleet.statecharts` would have answered. */
+  /** What `fleet.statecharts` would have returned. */
   statecharts(filter?: StatechartFilter): StatechartView[];
   /** The tasks that had not ended, oldest first, except for `coldTasks`. */
   openTasks(): TaskView[];

@@ -23,7 +23,10 @@ export interface OrderOptions {
 }
 
 export interface LimitOptions extends OrderOptions {
-  /** Called if the call has dropped a part of the limit, or open tasks cost more than it allows. Default: a warning in the log. */
+  /**
+   * Called if the new limit omits a part of the old one, or if an open task costs more than the limit allows. Default: a warning in the
+   * log.
+   */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }
 
@@ -34,6 +37,6 @@ export interface CallOptions {
 
 /** Options of `runSchedule`. */
 export interface RunScheduleOptions extends OrderOptions {
-  /** Runs it beside an open run, although the schedule has no `overlap`. Default false. */
+  /** Submits the task even if an earlier one is open and the schedule has no `overlap`. Default false. */
   readonly force?: boolean;
 }

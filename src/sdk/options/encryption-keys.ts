@@ -10,8 +10,9 @@ import { UNSEALED } from '../../domain/base/key-ids.ts';
 
 export interface EncryptionOptions {
   /**
-   * Keys from `conclave encryption key`, as a list or separated by commas. The first seals all data that this process sends to NATS, and
-   * all of them open. The entry `unsealed` stands for no encryption. Default: the variable `CONCLAVE_ENCRYPTION_KEYS`, or else none.
+   * Keys from `conclave encryption key`, as a list or separated by commas. The first key encrypts all data that this process sends to
+   * NATS. Any of the keys can decrypt. The entry `unsealed` stands for no encryption. Default: the variable `CONCLAVE_ENCRYPTION_KEYS`, or
+   * else none.
    */
   readonly encryptionKeys?: string | readonly string[] | undefined;
   /** A file with that list, which is read once. Default: the variable `CONCLAVE_ENCRYPTION_KEYS_FILE`. */

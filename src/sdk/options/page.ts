@@ -9,7 +9,7 @@ export interface PageFilter {
   /** The previous page's `next`. Use it with the same filter. */
   readonly cursor?: string | undefined;
   /**
-   * Longest value to return whole, in characters of JSON: 0–65,536. A longer payload, result or data is null, and
+   * The longest value to return whole, in characters of JSON: 0–65,536. A longer payload, result or `data` becomes null, and
    * `payloadPreview`, `resultPreview` or `dataPreview` has its start and size. Default: all values are whole.
    */
   readonly preview?: number | undefined;

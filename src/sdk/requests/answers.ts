@@ -47,7 +47,7 @@ export class Answers {
     if (answer === null)
       throw new ConclaveError(
         'INTERNAL',
-        'the leader has stored the request, and refuses the wait for its answer',
+        'the leader has stored the request, and refuses the wait for its reply',
       );
     const { id, status, value, large } = answer;
     if (large !== undefined) await freeCapacity?.(large.bytes);

@@ -68,7 +68,7 @@ export class Carrier {
     this.#hasWarnedOfSchedule = true;
     this.#log.warn(
       { schedule, dropped },
-      `the tasks of schedule ${schedule} do not get what the client carries (${dropped.join(', ')}): give its task the option carried, as in type.task(payload, { carried }); this is logged once`,
+      `the tasks of schedule ${schedule} do not get what the client carries (${dropped.join(', ')}): set the option carried on its task, as in type.task(payload, { carried }); this is logged once`,
     );
   }
 

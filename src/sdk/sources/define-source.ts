@@ -19,11 +19,10 @@ import { bind } from '../definition/run-attempt.ts';
  * of the agents that have its handler. Throws `INVALID`.
  *
  * ```ts
- * const readings = defineSource('readings', {
- *   stream: 'DEVICES',
- *   route: ({ subject, json }) => [{ to: { type: device, name: subject }, message: { type: 'add', argument: json() } }],
+ * const uploads = defineSource('uploads', {
+ *   stream: 'UPLOADS',
+ *   route: ({ text }) => ({ task: scan.task({ path: text() }) }),
  * });
- * await joinFleet({ id: 'ada', tasks: [readings.handle()] });
  * ```
  */
 export function defineSource(name: string, options: SourceOptions): SourceType {

@@ -46,9 +46,15 @@ export interface SourceOptions {
   readonly from?: 'first' | 'new' | undefined;
   /** What to do if the stream has removed sequences before they were read, as a KV bucket does. Default `stop`. */
   readonly gaps?: 'stop' | 'skip' | undefined;
-  /** A higher version that only adds `subjects` takes over at once. Otherwise, once a version has run the source, no lower one gets it. Default 1. */
+  /**
+   * The version of this definition. Once it has run the source, no lower version does, unless the two differ only by added `subjects`. A
+   * version that only adds subjects takes over at once. Default 1.
+   */
   readonly version?: number | undefined;
-  /** Says what a message causes. It must be pure and synchronous, since it may run more than once. If it throws, the message is refused. */
+  /**
+   * Maps a message of the stream to tasks to submit and messages to send. It must be pure and synchronous, since it may run more than
+   * once. If it throws, the message is refused.
+   */
   readonly route: (message: SourceMessage) => readonly RouteItem[] | RouteItem | null | undefined;
 }
 
@@ -64,7 +70,7 @@ export interface SourceHandleOptions {
 export interface SourceType {
   /** The name under which its position is stored, and the type of its task. */
   readonly name: string;
-  /** The item for an agent's `tasks`. Throws `INVALID`. */
+  /** Builds a handler for the `tasks` option of `joinFleet`. Throws `INVALID`. */
   readonly handle: (options?: SourceHandleOptions) => TaskHandler;
 }
 

@@ -11,8 +11,8 @@ export interface NamedSendOptions<Input = unknown> extends SendOptions {
    */
   readonly orStart?: Input | undefined;
   /**
-   * With `orStart`: starts no second task. If the name's task has ended and is still kept, `send` throws `ALREADY_ENDED`, and a message
-   * that its recipient leaves unread starts nothing. Default false.
+   * With `orStart`, starts at most one task for the name. After that task has ended, `send` throws `ALREADY_ENDED` for as long as the task
+   * is kept. A message that it leaves unread starts no new task. Default false.
    */
   readonly once?: boolean | undefined;
   /** Options of the task that `orStart` starts. Default: those of the task type. */
@@ -35,7 +35,7 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
   readonly name: string;
   /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task has the name and there is no `orStart`. */
   send(message: Message, options?: NamedSendOptions<Input>): Promise<Receipt>;
-  /** Returns a handle for the task that the name finds now. */
+  /** Returns a handle for the task that has the name now, or had it last. */
   current(): Promise<TaskHandle<Result, Message>>;
   /** Like `fleet.workflow`. */
   workflow(options?: WorkflowOptions): Promise<Workflow>;
@@ -62,7 +62,7 @@ export interface NamedTaskHandle<
 }
 
 export interface WorkflowOptions {
-  /** Lists only the saved value of this name, and no messages or children. Default: lists everything. */
+  /** Lists only the journal entry or checkpoint of this name, and no messages or children. Default: lists everything. */
   readonly value?: string | undefined;
   /** Replaces each value whose JSON text has more characters than this by null and a `preview`. Default: values are whole. */
   readonly preview?: number | undefined;

@@ -13,11 +13,14 @@ export interface PeopleInput {
    * `panel`. Default none.
    */
   readonly people?: readonly string[] | undefined;
-  /** Up to 64 teams, any member of which may approve. Members vote over HTTP, where a token or a sign-in gives their teams. Default none. */
+  /**
+   * Up to 64 teams, any member of which may approve. Members vote over HTTP, where their token or sign-in establishes their teams. Default
+   * none.
+   */
   readonly teams?: readonly string[] | undefined;
   /**
-   * How many of the `people` must approve; default all. With `teams`: how many members must, beside all `people`; default 1. A single
-   * rejection ends the vote.
+   * How many of the `people` must approve, by default all. With `teams`, all `people` must approve, and this is the number of team members
+   * who must too, by default 1. A single rejection ends the vote.
    */
   readonly approvals?: number | undefined;
   /** Whether the agents must approve in addition to the `people`. Default false if people or teams are named. With a `panel`, only its seats vote. */
@@ -26,11 +29,14 @@ export interface PeopleInput {
 
 /** A vote of fixed seats. No absence, error or abstention helps to approve. */
 export interface PanelInput {
-  /** Up to 64 distinct capabilities. For each of these seats, one agent with that capability and a `vote` function is asked. Default none. */
+  /**
+   * Up to 64 distinct capabilities, each of which is a seat. For each seat, one agent with that capability and a `vote` function votes.
+   * Default none.
+   */
   readonly panel?: readonly string[] | undefined;
   /** How many seats must approve. Default: a majority. */
   readonly needs?: number | undefined;
-  /** No agent fills two seats. A seat waits if all agents with its capability have another. Default true. */
+  /** No agent fills two seats. A seat stays empty while all agents with its capability fill other seats. Default true. */
   readonly distinct?: boolean | undefined;
 }
 
@@ -49,7 +55,9 @@ export interface ProposalInput extends PeopleInput, PanelInput {
   readonly timeoutMs?: number | undefined;
   /** How much a vote counts: `equal` (1 each), `health` (0–1) or `priority` (the agent's priority). Default `equal`. */
   readonly weighting?: Weighting | undefined;
-  /** 2 to 64 texts, of which each seat of the `panel` returns one as `{ choice }`. `needs` must then be a majority. Default none. */
+  /**
+   * 2 to 64 options for the `panel` to choose from. Each seat returns one as `{ choice }`. `needs` must then be a majority. Default none.
+   */
   readonly choices?: readonly string[] | undefined;
 }
 
@@ -67,7 +75,7 @@ interface Ballot {
 /** A `person` ballot is sent on that person's own subject. Any client may send a `voter` ballot for an outside voter of a stored vote. */
 export type BallotInput = (Ballot & { readonly person: string }) | (Ballot & { readonly voter: string });
 
-/** The result of a proposal. The weights cover agents and outside voters; people's ballots are in `proposal.people`. */
+/** The result of a proposal. The weights count the electorate's ballots. People's ballots are in `proposal.people`. */
 export interface ProposalResult {
   /** Id of the proposal. */
   readonly id: string;
@@ -75,7 +83,7 @@ export interface ProposalResult {
   readonly status: ProposalView['status'];
   /** Whether its status is `approved`. */
   readonly approved: boolean;
-  /** The one of the `choices` that reached `needs`. */
+  /** The choice that got at least `needs` votes. */
   readonly choice?: string;
   /** Total weight of the approvals. With equal weighting, this is their number. */
   readonly approve: number;

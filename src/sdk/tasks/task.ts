@@ -30,8 +30,8 @@ export interface TaskApproval extends PeopleInput, PanelInput {
   /** The description shown to voters. Default: `may a task of type … run?`. */
   readonly description?: string | undefined;
   /**
-   * How long the vote stays open. Default: this client's `settings.proposalTimeoutMs`, else the leader's if it is given, else an hour; one day if
-   * `people` are named.
+   * How long the vote stays open. Default: this client's `settings.proposalTimeoutMs`, else the fleet's if that is set, else an hour. With
+   * `people`, it is one day.
    */
   readonly timeoutMs?: number | undefined;
 }
@@ -50,13 +50,13 @@ export interface TaskFilter extends TaskChoice, PageFilter {
   /** Status of the task. `open` matches every task that has not ended. */
   readonly status?: TaskView['status'] | 'open' | undefined;
   /**
-   * Lists only the tasks with a name or saved state, sorted by their name (if they have one), their state, or the
-   * time at which they entered it. `order: 'newest'` reverses the list. Default: all tasks, by the time of submission.
+   * Sorts by name, by state, or by the time at which the state was entered. The list then has only tasks with a name or saved state, and
+   * with `name` only named tasks. `order: 'newest'` reverses the list. Default: all tasks, by the time of submission.
    */
   readonly sort?: 'name' | 'state' | 'entered' | undefined;
   /**
-   * Lists the ended runs that have moved to the archive, in the order in which they did, instead of the other tasks. `total` is then
-   * null, and a page may be short or empty: go on until `next` is null. It cannot be combined with `sort`.
+   * Lists the archive instead of the tasks in memory, in the order of archiving. `total` is then null. A page may be short or empty, so
+   * continue until `next` is null. It cannot be combined with `sort`.
    */
   readonly archived?: boolean | undefined;
 }
@@ -100,8 +100,9 @@ export interface UnfinishedTask extends EndedTask {
 
 /**
  * A handle for a submitted task. `assigned`, `outcome` and `result` wait indefinitely, across elections and reconnects. They throw
- * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. If the
- * task was continued with `continueAsNew`, every method but `output`, which has the option `chain`, addresses its latest successor.
+ * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. After
+ * `continueAsNew`, the methods address the task's latest successor. The exception is `output`, which follows successors only with the
+ * option `chain`.
  */
 export interface TaskHandle<Result = unknown, Message = unknown> {
   /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
@@ -115,8 +116,12 @@ export interface TaskHandle<Result = unknown, Message = unknown> {
   /** Like `outcome`, but returns the handler's result. Throws `CONFLICT`, with the reason, if the task failed or was cancelled. */
   result(options?: ResultOptions): Promise<Result>;
   /**
-   * What the handler passes to `write` and `log`, in order and from the start, until the task ends. Pieces that are no longer available
-   * become a `gap`, and a failed or lost attempt is followed by a `restart`.
+   * Yields what the handler passes to `write` and `log`, in order and from the start, until the task ends. A `gap` piece stands for output
+   * that is no longer available. A `restart` piece follows a failed or lost attempt.
+   *
+   * ```ts
+   * for await (const piece of task.output()) if (piece.kind === 'log') console.log(piece.text);
+   * ```
    */
   output(options?: OutputOptions): AsyncIterableIterator<OutputPiece>;
   /** Cancels the task, like `fleet.cancel`. */
@@ -126,19 +131,25 @@ export interface TaskHandle<Result = unknown, Message = unknown> {
 }
 
 export interface TaskViewOptions {
-  /** Does not fetch a large payload or result, which is then null beside its preview. Default false. */
+  /** Returns only a preview of a large payload or result. The value itself is then null. Default false. */
   readonly previews?: boolean | undefined;
 }
 
 export interface CancelOptions {
   /**
-   * Ends the task now, without a cleanup or a last try, and without waiting for its handler to stop. An actor that has a state needs it,
-   * and so does an instance that has begun a promise and has no `cancelEvent`. Default false.
+   * Ends the task at once. It skips the cleanup and any further try, and does not wait for the handler to stop. You need it for an actor
+   * that has a state. You also need it for an instance that has started a promise, unless the machine has a `cancelEvent`. Default false.
    */
   readonly force?: boolean | undefined;
-  /** In a fleet that a restore holds, a run that has begun needs either `force` or this, which lets it clean up. Default false. */
+  /**
+   * While the fleet is held after a restore, cancelling a run that has begun needs either this or `force`. With this option, the run
+   * cleans up. Default false.
+   */
   readonly cleanup?: boolean | undefined;
-  /** Is told how many steps between two tries get a last one, if any do. Default: a warning in the log. */
+  /**
+   * A step that is in backoff may get one last try before the cancellation. This function gets the number of such steps. Default: a
+   * warning in the log.
+   */
   readonly onLastTries?: ((count: number) => void) | undefined;
 }
 
@@ -152,12 +163,18 @@ export interface ReminderOptions {
   readonly delayMs?: number | undefined;
   /** With `delayMs` or `everyMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
   readonly reminder?: string | undefined;
-  /** With `reminder`: repeats it at this interval, which is also the default of `delayMs`. Times are skipped while its last message is unread. Default: once. */
+  /**
+   * With `reminder`: repeats it at this interval, which is also the default of `delayMs`. A repetition is skipped while the previous
+   * message is unread. Default: once.
+   */
   readonly everyMs?: number | undefined;
 }
 
 export interface SendOptions extends ReminderOptions {
-  /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Old keys are evicted when the fleet runs short of them. Default none. */
+  /**
+   * A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. A
+   * fleet that is short of space evicts old keys earlier. Default none.
+   */
   readonly idempotencyKey?: string | undefined;
 }
 
@@ -167,28 +184,49 @@ export interface TaskRequestOptions extends Omit<SendOptions, keyof ReminderOpti
 /** The reply to `send`: the task that got the message, the message's number there, and whether it started the task. */
 export type Receipt = ReceiptView;
 
-/** What a retry discards of a task that waits. */
+/** By default, a retry continues after the task's last completed step. */
 export interface RetryOptions {
-  /** Discards its saved values and cancels its open children, so that it starts from the beginning. Default false. */
+  /** Discards the task's journal and checkpoints, and cancels its open children, so that it starts from the beginning. Default false. */
   readonly fresh?: boolean | undefined;
   /**
-   * Forgets the step of this name and all that ended after it, and continues there. Those steps get new keys, their children are
-   * cancelled, and their messages are unread again. The task may also be suspended. Default: after its last saved step.
+   * Runs the task again from the step of this name. That step, and all steps that ended after it, run again with new idempotency keys.
+   * Their children are cancelled, and the messages that they received become unread. This also works for a suspended task.
    */
   readonly from?: string | undefined;
-  /** Runs the failed step of this name again, with the same key, although its failure is stored. All other steps stay done. Default none. */
+  /**
+   * Runs the failed step of this name again, with the same idempotency key, although the journal has its failure. No other step is
+   * repeated. Default none.
+   */
   readonly only?: string | undefined;
-  /** Drops the message that made it fail. After `ChildFailed`, submits again the children that cannot be retried. Default false. */
+  /**
+   * Drops the message that made the task fail. If the task failed with `ChildFailed`, children that cannot be retried are submitted anew.
+   * Default false.
+   */
   readonly skip?: boolean | undefined;
-  /** With `skip`: drops the call of this number from an actor, also while it runs or waits. The actor keeps its state and its other calls. Default none. */
+  /**
+   * With `skip`, drops the actor's call that has this number, even while the call runs or waits. Throws `CONFLICT` if it has ended. The
+   * actor keeps its state and its other calls. Default none.
+   */
   readonly call?: number | undefined;
-  /** Retries the task although its `onFailure` is open or has begun a step, and so may undo its work. A hook's retry of its own task does not need it. Default false. */
+  /**
+   * Retries the task even if its `onFailure` hook is still open or has begun a step. Such a hook may have undone the task's work. The hook
+   * itself can retry the task without this option. Default false.
+   */
   readonly despiteHook?: boolean | undefined;
-  /** Opens a new vote for the task, or for a child that is retried with it, if its vote expired without a rejecting ballot. Default false. */
+  /**
+   * Opens a new approval vote if the previous one expired and nobody had rejected it. This also applies to children that are retried with
+   * the task. Default false.
+   */
   readonly askAgain?: boolean | undefined;
-  /** Ends a pause between tries, of the task or of one that it waits for, with an extra try. It has no effect on a failed task. Default false. */
+  /**
+   * Makes an extra try at once if the task, or a task that it waits for, is in backoff. It does not shorten a delay from `retryAfter` or
+   * from your own `backoff`, and has no effect on a failed task. Default false.
+   */
   readonly now?: boolean | undefined;
-  /** Runs the steps that a cancelled run lists as `unfinished`, and what follows them. It stands alone. Default false. */
+  /**
+   * Runs the steps that a cancelled run lists as `unfinished`, and what follows them. It cannot be combined with other options. Default
+   * false.
+   */
   readonly finish?: boolean | undefined;
   /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */
   readonly onWarning?: ((warning: string) => void) | undefined;
@@ -208,6 +246,9 @@ export function resultOf<Result>(outcome: TaskOutcome<Result>): Result {
 
 /** The options of `fleet.submitToEach`. */
 export interface EachOptions extends TaskOptions {
-  /** Ids of the agents that get a task, present or not. Each task waits for its agent until `expiresMs`. Default: all that can run it now. */
+  /**
+   * Ids of the agents that each get a task, even if they are not in the fleet now. Each task waits for its agent until `expiresMs`.
+   * Default: all that can run it now.
+   */
   readonly agents?: readonly string[] | undefined;
 }

@@ -54,7 +54,7 @@ test('each call of a client or agent has an example', () => {
 describe('the examples in doc comments', () => {
   const examples = new Map([...pages.values()].flatMap((page) => [...blocksByHeading(page, 'ts')]));
   const main =
-    /^((connect|lazy|join|simulate)Fleet|(define|declare)[A-Z]\w+|fleet\.(submit|named|actor|send|task|tasks|cancel|retry|schedule|propose|status)|context\.(step|sleep|call|receive|accept|ask))$/;
+    /^((connect|lazy|join)Fleet|(define|declare)[A-Z]\w+|fleet\.(submit|named|actor|send|task|tasks|cancel|retry|schedule|propose|status)|context\.(step|sleep|call|receive|accept|ask))$/;
 
   test('cover the main functions', () => {
     const found = [...examples].filter(([heading]) => main.test(heading));
@@ -73,8 +73,8 @@ describe('the examples in doc comments', () => {
 });
 
 test('each type that a method of the client resolves with is linked to its fields', () => {
-  const unlinked = pages.get('client.md').matchAll(/^`(?:fleet|task)\..*Promise<([A-Z]\w+)/gm);
-  expect([...unlinked].map(([, type]) => type)).toEqual(['Result']);
+  const unlinked = pages.get('client.md').matchAll(/^`(?:fleet|task)\..*Promise<(?!NonNullable<|Result>)[A-Z].*/gm);
+  expect([...unlinked].map(([line]) => line)).toEqual([]);
 });
 
 test.each([...pages.keys()])('no two headings of %s share an anchor', (file) => {

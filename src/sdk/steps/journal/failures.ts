@@ -246,7 +246,7 @@ export class Failures {
       const [compared, next] = [endWatch?.() ?? null, missedNext()];
       if (compared !== null)
         warn(
-          `the stored error of step ${step} has another constructor than the thrown one; test it with instanceof, or give the step { errors: { ${compared} } }`,
+          `the stored error of step ${step} has another constructor than the thrown one; test it with instanceof, or pass the step { errors: { ${compared} } }`,
         );
       else if (next !== undefined && this.#firstNew !== undefined)
         warn(

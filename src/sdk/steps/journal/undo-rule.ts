@@ -23,7 +23,7 @@ export interface UndoRule {
 
   commit(): Promise<unknown>;
   undoAll(): Promise<unknown>;
-  /** Gives up the handler, awaits the work under way, runs the undos, and fails the attempt with this error. */
+  /** Gives up the handler, waits for the work in flight, runs the undos, and fails the attempt with this error. */
   close(thrown: unknown, blame: AttemptBlame): void;
 
   /** An operation of the handler, before the cancellation learns of it. `previous` has led to it. */

@@ -93,7 +93,7 @@ export class ValueMode {
 }
 
 const OTHER_LANGUAGE =
-  'another language has written the records of the task; keep that handler until the task has ended, or retry it with fresh';
+  "another language has written the task's journal; keep that handler until the task has ended, or retry it with fresh";
 /** Only a type unpacks a payload, so this handler has already got its JSON. */
 const WITHOUT_TYPE =
   'the task has begun with an exact payload, and a handler without a type gets its JSON; make the handler with defineWorkflow, or retry the task with fresh';

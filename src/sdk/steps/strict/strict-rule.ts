@@ -32,7 +32,7 @@ import {
 import { changeOfTarget, plainWaitMsOf, redirectedIn } from './notes.ts';
 
 export const REMEDY =
-  "deploy code that follows the task's records, guard the change with startVersion, or list added and removed work in changed (a renamed step would run again)";
+  "deploy code that matches the task's journal, guard the change with startVersion, or list added and removed work in changed (a renamed step would run again)";
 
 export interface Exemptions {
   /** Whether the type lists this name in `changed`. */

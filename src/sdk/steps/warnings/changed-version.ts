@@ -20,7 +20,7 @@ export function warnOfLostVersion(attempt: WorkflowAttempt): void {
   const { version, lostVersion } = attempt;
   if (lostVersion === undefined) return;
   attempt.warn(
-    `the agent of version ${lostVersion} was lost while it ran this task, and version ${version} continues it; a step that was running then may have had its effect without a record, ` +
+    `the agent of version ${lostVersion} was lost while it ran this task, and version ${version} continues it; a step that was running then may have had its side effect without a journal entry, ` +
       'so if this version renames that step or leads around it without a guard, check that effect',
     { isAboutReplay: true },
   );

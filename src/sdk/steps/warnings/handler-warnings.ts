@@ -50,7 +50,7 @@ export class HandlerWarnings {
   repeatingAfterCrash(step: string): void {
     if (this.#settle(`repeat of ${foldedName(step)}`))
       this.#attempt.warn(
-        `step ${step} has retries: 0, but the attempt after a crash runs it again; give it atMostOnce: true instead if it must not be repeated`,
+        `step ${step} has retries: 0, but the attempt after a crash runs it again; set atMostOnce: true instead if it must not be repeated`,
         { isAboutReplay: true },
       );
   }

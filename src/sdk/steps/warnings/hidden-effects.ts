@@ -13,7 +13,7 @@ export function warningOfHiddenEffects(
   if (running !== undefined)
     return `${kind} ${name} throws Cancelled while step ${running.name} is still running, so the cleanup may come before that step's effect`;
   if (followsCompensation)
-    return `${kind} ${name} throws Cancelled; if it is a further step of a compensation, give it { cancellable: false }`;
+    return `${kind} ${name} throws Cancelled; if it is a further step of a compensation, pass { cancellable: false }`;
   if (kind === 'request' && keys.length > 0)
     return `request ${name} throws Cancelled, but is not withdrawn, and its task may still act on it`;
   const completed = keys.filter((key) => mailbox?.children.get(key)?.status === 'completed');

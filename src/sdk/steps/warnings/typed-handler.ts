@@ -11,7 +11,7 @@ export const typeWarnings: TypeWarnings = {
     if (warning !== null) warnerFor(context).warn(warning);
     const field = await convertedAgain(schema, payloads);
     if (field === undefined) return;
-    const mistake = `the payload's schema would convert ${field} again for the successor; give continueAsNew the schema's input, not its output`;
+    const mistake = `the payload's schema would convert ${field} again for the successor; pass continueAsNew the schema's input, not its output`;
     await workflowOf(context).fail(needsCorrection(mistake));
   },
   ofChildResult: (context, type, result) => {
