@@ -1,5 +1,5 @@
 /** The generated part of docs/reference/command.md: exit codes and options, from the definitions that `--help` prints. */
-import type { Command, Option } from 'commander';
+import type { Argument, Command, Option } from 'commander';
 import { programOf } from '../src/cli/command-line.ts';
 import { exitCodeMeanings, exitCodeOf } from '../src/cli/exit-codes.ts';
 import { keyOfOption } from '../src/cli/input/shared-options.ts';
@@ -78,24 +78,46 @@ function exitCodeRows(): string[] {
 function sectionOf(command: Command, listed: Map<string, string[]>): string[] {
   const options = command.options.filter((option) => isUngrouped(option) && !option.hidden);
   const other = elsewhere[command.name()];
-  const all = options.map(optionItem);
-  const own = options.filter((option) => other?.nameOf(option) === undefined).map(optionItem);
+  const described = options.filter((option) => !isReason(option));
+  const all = described.map(optionItem);
+  const own = described.filter((option) => other?.nameOf(option) === undefined).map(optionItem);
   const [like] = [...listed]
     .map(([name, items]) => ({ name, items, shared: items.filter((item) => all.includes(item)) }))
     .filter(({ shared }) => shared.length >= SHARED_MIN)
     .toSorted((a, b) => b.shared.length - a.shared.length || a.items.length - b.items.length);
   listed.set(command.name(), all);
-  const positionals = command.registeredArguments.map((argument) => {
-    const word = `${argument.name()}${argument.variadic ? '...' : ''}`;
-    return `- \`${argument.required ? `<${word}>` : `[${word}]`}\`: ${prose(argument.description)}`;
-  });
+  const positionals = command.registeredArguments
+    .filter((argument) => !isEvident(argument))
+    .map((argument) => `- \`${placeholderOf(argument)}\`: ${prose(argument.description)}`);
+  const usage = [
+    ...command.registeredArguments.map(placeholderOf),
+    ...options.filter(isReason).map(({ flags }) => `[${flags}]`),
+  ];
   return [
     `### ${command.name()}`,
+    usage.length === 0 ? '' : `\`${command.name()} ${usage.join(' ')}\``,
     `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.`,
     [...positionals, ...own.filter((item) => like?.shared.includes(item) !== true)].join('\n'),
     other === undefined ? '' : linkedOptions(options, other),
     like === undefined ? '' : referenceTo(like.name, like.items, like.shared),
   ].filter((block) => block !== '');
+}
+
+function placeholderOf(argument: Argument): string {
+  const word = `${argument.name()}${argument.variadic ? '...' : ''}`;
+  return argument.required ? `<${word}>` : `[${word}]`;
+}
+
+/** The page's introduction explains a task's id, and the other descriptions only repeat the argument's name. */
+function isEvident({ description }: Argument): boolean {
+  return /^(task id, or the name of a task|(name|type) of (the|a) \w+|(the )?(task|proposal) type|proposal id)$/.test(
+    description,
+  );
+}
+
+/** The page's introduction explains this option. */
+function isReason({ long, description }: Option): boolean {
+  return long === '--reason' && description.endsWith('in the ledger');
 }
 
 /** Lists the options that another page describes, each with its name there unless the flag spells it. */

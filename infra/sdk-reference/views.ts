@@ -1,5 +1,6 @@
 /** The page of the types that reads return. Most are described by the schemas of the wire protocol. */
 import { taskStatuses } from '../../src/domain/base/statuses.ts';
+import { PreviewSchema } from '../../src/wire/views/views.ts';
 import { fieldList, paragraphs } from './blocks.ts';
 import { membersOf, typeNamed } from './declarations.ts';
 import { anchorOf, inline, type LinkedCode } from './links.ts';
@@ -29,7 +30,7 @@ const fillers = new Set([
 export function viewsPage(): string {
   return paragraphs(
     '# SDK: Views',
-    'The values that reads return. Times are in Unix milliseconds, and a name that ends in `Ms` is a duration. A field with `?` is absent where it does not apply. Braces list the fields of a nested object. An HTTP server describes those at `/docs`, and `conclave schema` prints most of them, as in `conclave schema task.reply`. [Index](../sdk.md).',
+    'The values that reads return. Times are in Unix milliseconds, and a name that ends in `Ms` is a duration. Where a field does not apply, it is absent if it has a `?`, and otherwise null. Braces list the fields of a nested object. An HTTP server describes those at `/docs`, and `conclave schema` prints most of them, as in `conclave schema task.reply`. [Index](../sdk.md).',
     ...views.map((view) => paragraphs(`## ${view.name}`, view.about, listOf(view))),
     '## TaskStatus',
     `One of ${taskStatuses.map((status) => `\`${status}\``).join(', ')}.`,
@@ -52,7 +53,8 @@ function schemaList({ name: view, without = [] }: View, schema: Schema): string 
     .map(([name, field]) => {
       const code = codeOf(field);
       const type = code.length === 0 ? '' : ` (${inline(code)})`;
-      const description = field.description ?? '';
+      // A section's introduction is not repeated at each link to it.
+      const description = field.description === PreviewSchema.description ? '' : (field.description ?? '');
       return `- **\`${labelOf(name, schema)}\`**${type}${isEvident(description, name) ? '' : `: ${sentenceOf(description)}`}`;
     });
   const names = evident.map(([name]) => `**\`${labelOf(name, schema)}\`**`);

@@ -201,7 +201,7 @@ function addChange(
     .option('--all', 'every task')
     .option(
       '--before <sequence>',
-      'skip tasks that changed after this ledger entry',
+      'skip tasks that changed after this ledger entry, such as that of a dry run',
       integer('before', { min: 0 }),
     )
     .option(

@@ -24,7 +24,7 @@ export function addFailures(program: Command): void {
     )
     .option(
       '--limit <n>',
-      'most groups to list, or actors of a single group (default: 50)',
+      'maximum number of groups; for a single group, of its actors (default: 50)',
       integer('limit', { min: 1, max: 500 }),
     )
     .action(onFleet(failures));

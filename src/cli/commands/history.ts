@@ -57,7 +57,11 @@ export function addHistory(program: Command): void {
       integer('limit', { min: 1, max: EVENTS_MAX }),
     )
     .option('--task <id>', 'list the events of this instance of a statechart', idOrName('task'))
-    .option('--type <type>', 'with --name, instead of --task: the type of the instance', name('type', 'type'))
+    .option(
+      '--type <type>',
+      'the type of the instance; pass it with --name instead of --task',
+      name('type', 'type'),
+    )
     .option(
       '--name <name>',
       'with --type: the name of the instance',

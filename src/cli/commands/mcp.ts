@@ -31,7 +31,7 @@ export function addMcp(program: Command): void {
     .description('serve the fleet as tools for an AI assistant (Model Context Protocol)')
     .option(
       '--allow <what>',
-      `${operations.join(', ')}, or submit=scan,hash, send=triage and call=account#deposit for only these task types, message types and methods; may be repeated`,
+      `one of ${operations.join(', ')}; to narrow a grant, name task types or methods, as in submit=scan,hash, send=triage or call=account#deposit; may be repeated`,
       repeated(allowed),
     )
     .option('--approval', 'every submitted task needs approval by a vote of the fleet')

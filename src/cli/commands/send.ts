@@ -45,7 +45,7 @@ export function addSend(program: Command): void {
     )
     .option(
       '--reminder <name>',
-      'with --delay or --every: a name by which it is replaced or cancelled',
+      'with --delay or --every: a name by which you can replace or cancel the reminder',
       text('reminder', label),
     )
     .addHelpText('after', help)
@@ -76,7 +76,7 @@ export function withMessage(command: Command): Command {
 export function keyOption(): Option {
   return new Option(
     '--key <key>',
-    'idempotency key: a repeat stores nothing, until an hour after the task has ended',
+    'idempotency key; it prevents duplicates until an hour after the task has ended',
   ).argParser(text('key', label));
 }
 

@@ -36,7 +36,11 @@ export function addSnapshot(program: Command): void {
 export function withAddress(command: Command): Command {
   return command
     .addArgument(taskArgument('[id]'))
-    .option('--type <type>', 'with --name, instead of an id: the type of the task', name('type', 'type'))
+    .option(
+      '--type <type>',
+      'the type of the task; pass it with --name instead of an id',
+      name('type', 'type'),
+    )
     .option(
       '--name <name>',
       'with --type: the name of the task',

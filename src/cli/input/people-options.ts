@@ -21,13 +21,13 @@ export function addPeopleOptions(command: Command): Command {
     .option('--team <name>', 'a team whose members may approve; may be repeated', list(name('team', 'team')))
     .option(
       '--approvals <n>',
-      'how many of the people must approve (default: all), or of the members (default: 1)',
+      'how many people must approve (default: all); with --team, how many members (default: 1)',
       integer('approvals', { min: 1 }),
     )
-    .option('--agents', "also require the agents' approval")
+    .option('--agents', "with --person or --team: also require the agents' approval")
     .option(
       '--panel <capability>',
-      'a seat of the panel that decides, instead of all agents; may be repeated',
+      'let a panel decide instead of all agents; each capability is one seat; may be repeated',
       list(name('panel', 'type')),
     )
     .option('--needs <n>', 'how many seats must approve (default: a majority)', integer('needs', { min: 1 }))

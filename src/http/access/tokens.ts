@@ -22,11 +22,14 @@ export interface TokenEntry {
   readonly scopes: readonly Scope[];
   /** The teams for which its holder may vote, with the scope `vote` or `operate`. Default none. */
   readonly teams?: readonly string[];
-  /** In place of `operate`: the messages and requests that it may send to open tasks, as `order` or `order#pay`. Default none. */
+  /**
+   * Without the scope `operate`, the token may send these messages and requests to open tasks, such as `order` or `order#pay`. Default
+   * none.
+   */
   readonly send?: readonly string[];
-  /** In place of `operate`: the actors that it may call and so create, as `account` or `account#deposit`. Default none. */
+  /** Without the scope `operate`, the token may call and create these actors, such as `account` or `account#deposit`. Default none. */
   readonly call?: readonly string[];
-  /** In place of `operate`: the task types that it may submit. It can read the status of those tasks. Default none. */
+  /** Without the scope `operate`, the token may submit these task types, and read the status of those tasks. Default none. */
   readonly submit?: readonly string[];
 }
 

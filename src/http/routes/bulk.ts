@@ -40,27 +40,26 @@ const changed = {
     skipped_actors: {
       type: 'integer',
       minimum: 1,
-      description:
-        'those of them that are actors, which keep their state and calls unless force includes them',
+      description: 'skipped actors, which keep their state and calls; force includes them',
     },
     skipped_instances: {
       type: 'integer',
       minimum: 1,
       description:
-        'those of them that are instances which have begun a promise and have no cancelEvent; force includes them',
+        'skipped instances, which have started a promise and have no cancelEvent; force includes them',
     },
     unindexed: {
       type: 'integer',
       minimum: 0,
       description:
-        'only with where: tasks that match the rest of the filter, and are left out because they are unindexed',
+        'only with where: tasks that match the rest of the filter, but were skipped because their index is missing or outdated',
     },
     skipped_hooks: {
       type: 'integer',
       minimum: 1,
-      description: 'those of them that are failure hooks whose task is retried too, or was retried since',
+      description: 'skipped failure hooks, whose own task has been retried',
     },
-    skipped_after_hook: { type: 'integer', minimum: 1, description: 'those of them that need despite_hook' },
+    skipped_after_hook: { type: 'integer', minimum: 1, description: 'skipped tasks that need despite_hook' },
     expired_votes: {
       type: 'integer',
       minimum: 1,

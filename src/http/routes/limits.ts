@@ -14,7 +14,8 @@ const name = { ...(LimitSchema.properties.name as object as JsonSchema), example
 const named = exactly({ name, as_of: asOf });
 const warningsSchema = {
   ...warningsJsonSchema,
-  description: 'present if the call has dropped a part of the limit, or open tasks cost more than it allows',
+  description:
+    'present if the new limit omits a part of the old one, or an open task costs more than it allows',
 };
 const namedWithWarnings = { ...named, properties: { ...named.properties, warnings: warningsSchema } };
 const shared = { tags: ['limits'], params: exactly({ name }) };

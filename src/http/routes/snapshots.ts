@@ -41,7 +41,7 @@ export const consistent = querySchemas.one.properties?.['consistent'] as JsonSch
 const changes: JsonSchema = {
   type: 'boolean',
   description:
-    'after the first snapshot, an event `change` may stand for one; in place of `context`, it has an `edit` of the JSON text of the previous context, or nothing if that is unchanged',
+    'lets the server send any snapshot but the first as an event `change`. In place of `context`, that event has an `edit` of the JSON text of the previous context. Without an `edit`, the context is unchanged',
 };
 const common = {
   tags: ['tasks'],
@@ -55,7 +55,7 @@ const common = {
         type: 'string',
         pattern: '^[0-9]{1,15}(-[0-9]{1,15})?$',
         description:
-          'id of the last event that was read; the first snapshot is then no older or, with `events`, those resume after it',
+          'id of the last event that was read. The first snapshot is then at least as recent. With `events`, the emitted events resume after it',
       },
     },
   },

@@ -150,7 +150,7 @@ export function addTask(app: FastifyInstance, { reads, queries: fleet, values, l
     operationId: 'getTask',
     tags: ['tasks'],
     summary: 'Get a task with its attempts',
-    description: `A task token gets only these fields: ${taskFields.join(', ')}. A token with only a list \`submit\` gets the id and status of its own tasks.`,
+    description: `A task token gets only these fields: ${taskFields.join(', ')}. A token that has only a \`submit\` list gets the id and status of its own tasks.`,
     params: byId('task_id'),
     querystring: queries.task,
     gives: answers('the task or, if it was continued, its latest successor', ref('Task')),
@@ -227,7 +227,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       tags: ['tasks'],
       summary: 'Cancel a task',
       description:
-        'A workflow that has begun cleans up first, also if it has failed. Any other task ends at once, or when its handler has stopped. Of a task that stays failed, the open descendants are cancelled.',
+        'A workflow that has begun runs its cleanup first, even if it has failed. Any other task ends at once, or when its handler has stopped. If a task stays failed, only its open descendants are cancelled.',
       params: byId('task_id'),
       querystring: someOf({
         force: { ...CancelSchema.properties.force },
@@ -266,7 +266,7 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
       tags: ['tasks'],
       summary: 'Delete an ended task',
       description:
-        'Removes the task at once, with the tasks that it continued and the ended actor tasks of a machine, but no other children. Its bytes leave the streams within `ledgerKeptMs` and a day.',
+        'Deletes the task at once, together with its predecessors. For a machine, it also deletes the ended tasks of its XState actors. Other children stay. The data leaves the streams within `ledgerKeptMs` plus a day.',
       params: byId('task_id'),
       querystring: someOf({
         force: { type: 'boolean', description: 'a failed actor needs it, and loses its state' },

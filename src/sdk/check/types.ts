@@ -20,10 +20,10 @@ export interface HandlerCheckOptions extends CheckOptions {
 }
 
 /**
- * - `follows`: the handler begins every record.
- * - `adds`: it first runs a step or wait that is listed in `changed`. The check cannot see past that.
- * - `diverges`: it does not reach a record, or contradicts one.
- * - `refused`: the task needs a higher version, its payload or an unread message is refused, or the handler has a mistake.
+ * - `follows`: the replay reaches every journal entry.
+ * - `adds`: the replay first meets a step or wait that is listed in `changed`. The check cannot see past that.
+ * - `diverges`: the replay misses a journal entry, or contradicts one.
+ * - `refused`: the task needs a higher version, a schema refuses its payload or an unread message, or the handler has a mistake.
  * - `undecided`: the handler hangs, defers or leaves an error unhandled, or the task could not be read.
  */
 export type ReplayVerdict = 'follows' | 'adds' | 'diverges' | 'refused' | 'undecided';

@@ -73,7 +73,9 @@ describe('the examples in doc comments', () => {
 });
 
 test('each type that a method of the client resolves with is linked to its fields', () => {
-  const unlinked = pages.get('client.md').matchAll(/^`(?:fleet|task)\..*Promise<(?!NonNullable<|Result>)[A-Z].*/gm);
+  const unlinked = pages
+    .get('client.md')
+    .matchAll(/^`(?:fleet|task)\..*Promise<(?!NonNullable<|Result>)[A-Z].*/gm);
   expect([...unlinked].map(([line]) => line)).toEqual([]);
 });
 

@@ -15,7 +15,7 @@ export function overtakenWork({ state, at: now }: WorkSight): Occurrence[] {
       return {
         subject: type,
         names: ids,
-        text: `${counted(runs.length, 'run')} of \`${type}\` went on after a failure while a step was still open`,
+        text: `${counted(runs.length, 'run')} of \`${type}\` continued after a failure while a step was still open`,
         detail: truncated(`the log names the steps: ${namesAndRest(ids)}`, DETAIL_MAX),
         since: runs.at(-1)?.at ?? now,
         ...(ids[0] !== undefined && { id: ids[0] }),
