@@ -89,8 +89,8 @@ _INTRODUCTION = """
 The reference of the Python package `conclave`. [The guide](../guides/python.md) explains how to use it.
 
 Options are keyword arguments. Where a signature ends with `**options` or `**filter`, the linked section lists them.
-Some options link to their description for TypeScript. There, a name is in camelCase, and a duration's name ends in `Ms`.
-The signatures leave out annotations and overloads, which your editor shows. The examples are parts of
+Some options link to their description for TypeScript. There, a name is in camelCase, and a duration's name ends in
+`Ms`. The signatures leave out annotations and overloads, which your editor shows. The examples are parts of
 `examples/python/api.py`, which also defines the names that they use.
 """
 

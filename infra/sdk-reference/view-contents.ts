@@ -23,23 +23,12 @@ import {
   TaskViewSchema,
 } from '../../src/wire/views/views.ts';
 
-/** The part of JSON Schema that the views use. */
-export interface Schema {
-  readonly type?: string;
-  readonly description?: string;
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly required?: readonly string[];
-  readonly items?: Schema;
-  readonly anyOf?: readonly Schema[];
-  readonly enum?: readonly unknown[];
-}
-
 export interface View {
   /** The name of the type, and the heading. */
   readonly name: string;
   readonly about: string;
-  /** Where its fields are described. Default: in the doc comments of `types`. */
-  readonly schema?: Schema;
+  /** The JSON Schema that describes its fields. Default: the doc comments of `types`. */
+  readonly schema?: object;
   /** Fields of the schema that the type lacks, or that `about` covers. */
   readonly without?: readonly string[];
   /** The types whose members are listed. Default: the type of this name. */

@@ -4,7 +4,18 @@ import { PreviewSchema } from '../../src/wire/views/views.ts';
 import { fieldList, paragraphs } from './blocks.ts';
 import { membersOf, typeNamed } from './declarations.ts';
 import { anchorOf, inline, type LinkedCode } from './links.ts';
-import { views, type Schema, type View } from './view-contents.ts';
+import { views, type View } from './view-contents.ts';
+
+/** The part of JSON Schema that the views use. */
+interface Schema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly required?: readonly string[];
+  readonly items?: Schema;
+  readonly anyOf?: readonly Schema[];
+  readonly enum?: readonly unknown[];
+}
 
 /** The builders copy a schema that they wrap, so a view is recognised by its fields. */
 const viewsByFields = new Map(
@@ -13,6 +24,7 @@ const viewsByFields = new Map(
   ),
 );
 
+const previewFields = Object.keys(PreviewSchema.properties).join();
 const fillers = new Set([
   'of',
   'the',
@@ -54,7 +66,7 @@ function schemaList({ name: view, without = [] }: View, schema: Schema): string 
       const code = codeOf(field);
       const type = code.length === 0 ? '' : ` (${inline(code)})`;
       // A section's introduction is not repeated at each link to it.
-      const description = field.description === PreviewSchema.description ? '' : (field.description ?? '');
+      const description = fieldsOf(field).join() === previewFields ? '' : (field.description ?? '');
       return `- **\`${labelOf(name, schema)}\`**${type}${isEvident(description, name) ? '' : `: ${sentenceOf(description)}`}`;
     });
   const names = evident.map(([name]) => `**\`${labelOf(name, schema)}\`**`);

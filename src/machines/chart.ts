@@ -23,8 +23,8 @@ export interface OldInstance {
   /** The pending timers. To keep the deadline of a renamed timer, change its `id`. To restart its `after`, remove the timer. */
   readonly timers: readonly StoredTimer[];
   /**
-   * The actors of the whole tree, each child machine with its `state`. To keep a renamed actor running, change its `id` or `src`. To
-   * cancel an actor and restart its `invoke`, remove it.
+   * All XState actors of the instance, at any depth. A child machine includes its `state`. To keep a renamed actor running, change its
+   * `id` or `src`. To cancel an actor and restart its `invoke`, remove it.
    */
   readonly actors: readonly StoredActor[];
 }

@@ -64,8 +64,8 @@ export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMach
   /** Whether an active state has this tag. */
   hasTag(tag: TagsFrom<Machine>): boolean;
   /**
-   * Whether the event would take a transition, by this client's guards. False if the instance has ended, or is in a state that this
-   * client's machine lacks.
+   * Whether the event would cause a transition, according to this client's copy of the machine. False if the instance has ended, or is in
+   * a state that this client's machine lacks.
    */
   can(event: EventFromLogic<Machine>): boolean;
 }

@@ -31,12 +31,30 @@ def _parser() -> argparse.ArgumentParser:
     add("--id", metavar="ID", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
     slots = variable("CONCLAVE_AGENT_SLOTS")
     add("--slots", type=int, default=slots, metavar="N", help="how many handlers run at once (default: 10)")
-    add("--capability", action="append", default=[], metavar="NAME", help="a capability that tasks can require; may be repeated")
-    add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks to finish at shutdown (default: 30)")
+    add(
+        "--capability",
+        action="append",
+        default=[],
+        metavar="NAME",
+        help="a capability that tasks can require; may be repeated",
+    )
+    add(
+        "--drain",
+        type=float,
+        default=30,
+        metavar="SECONDS",
+        help="time for running tasks to finish at shutdown (default: 30)",
+    )
     add(
         "--threads", type=int, metavar="N", help="threads that all plain functions share (default: 32 for each attempt)"
     )
-    add("--max-silence", type=float, default=60, metavar="SECONDS", help="silence after which the worker is declared dead (default: 60)")
+    add(
+        "--max-silence",
+        type=float,
+        default=60,
+        metavar="SECONDS",
+        help="silence after which the worker is declared dead (default: 60)",
+    )
     add("--retired", action="store_true", help="take only the tasks that need this version of the code")
     levels = ["debug", "info", "warning", "error"]
     add("--log-level", choices=levels, default="info", metavar="LEVEL", help="debug, info (default), warning or error")

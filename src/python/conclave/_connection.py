@@ -58,9 +58,9 @@ class ConnectOptions(TypedDict, total=False):
     password: str
     #: An authentication token.
     token: str
-    #: The path of a credentials file. It needs the extra `nkeys`.
+    #: The path of a credentials file. It needs the package's extra `nkeys`.
     creds: str
-    #: The path of a file with a user's nkey seed. It needs the extra `nkeys`.
+    #: The path of a file with a user's nkey seed. It needs the package's extra `nkeys`.
     nkey: str
     #: The path of a file with the certificate authorities to trust.
     tls_ca: str
@@ -72,8 +72,9 @@ class ConnectOptions(TypedDict, total=False):
     tls_first: bool
     #: The prefix of a client's reply subjects, if your permissions require one.
     inbox_prefix: str
-    #: Keys from `conclave encryption key`, as a list or separated by commas. The first key encrypts what this process sends to NATS, and any of them can decrypt. The entry `unsealed` stands for no encryption. A key needs the extra
-    #: `encryption`.
+    #: Keys from `conclave encryption key`, as a list or separated by commas. The first key encrypts what this process
+    #: sends to NATS, and any of them can decrypt. The entry `unsealed` stands for no encryption. Encryption needs the
+    #: package's extra `encryption`.
     encryption_keys: str | Sequence[str]
     #: The path of a file with that list. It is read once.
     encryption_keys_file: str | os.PathLike[str]

@@ -33,7 +33,8 @@ class FailedTask:
     parent: str | None
     #: The strings that it carried.
     carried: Mapping[str, str]
-    #: The version of the type that submitted the payload. None if the task named none, as with version 1.
+    #: The version of the code that submitted the payload. None if the submitter stated no version, as is usual for
+    #: version 1.
     payload_version: int | None = field(default=None, compare=False)
 
 

@@ -44,7 +44,8 @@ class Piece:
     text: str = ""
     #: For a `log`, its fields.
     fields: dict[str, Any] = field(default_factory=dict)
-    #: The reader has had this piece before. It comes again because a `restart` withdrew it along with another step's pieces.
+    #: The reader has had this piece before. It comes again because a `restart` withdrew it along with another step's
+    #: pieces.
     is_repeat: bool = False
 
     def withdraws(self, earlier: Piece) -> bool:

@@ -95,7 +95,8 @@ class TaskCount:
 
     #: The number of matching tasks.
     total: int
-    #: With `where` or `by`, the number of tasks that match the rest of the filter, but whose index is missing or outdated.
+    #: With `where` or `by`, the number of tasks that match the rest of the filter, but whose index is missing or
+    #: outdated.
     unindexed: int
     #: With `by`, the 1,000 most frequent values, each with its count. The most frequent one is first.
     groups: list[tuple[Any, int]]

@@ -48,7 +48,8 @@ class _UntypedStepOptions(TypedDict, total=False):
     #: The most tries after the first. `math.inf` has no limit. Default: as many as fit into an hour, or 3 for an
     #: invalid request.
     retries: float | None
-    #: The backoff before the second try, which jitter may shorten. It doubles with each try. The maximum is 280 s, or 60 s if you set `retries`.
+    #: The backoff before the second try, which jitter may shorten. It doubles with each try. The maximum is 280 s, or
+    #: 60 s if you set `retries`.
     backoff: Duration | None
     #: The time limit of each try. Default: none.
     timeout: Duration | None
@@ -56,7 +57,8 @@ class _UntypedStepOptions(TypedDict, total=False):
     at_most_once: bool
     #: False lets the step begin and finish although its task is cancelled.
     cancellable: bool
-    #: Marks the point of no return. If the step succeeds, the run's undos are discarded. Once it has begun, a cancellation takes effect only at the next wait.
+    #: Marks the point of no return. If the step succeeds, the run's undos are discarded. Once it has begun, a
+    #: cancellation takes effect only at the next wait.
     commits: bool
 
 
@@ -195,8 +197,8 @@ class Context:
     """
     The first argument of a handler.
 
-    Only a workflow can use operations: steps, waits, children, messages and votes. Await each of them. A replay finds an
-    operation's outcome by its `name`, so a run may use each name only once.
+    Only a workflow can use operations: steps, waits, children, messages and votes. Await each of them. A replay finds
+    an operation's outcome by its `name`, so a run may use each name only once.
     """
 
     def __init__(self, handler: Handler[Any, Any], host: Host, assignment: Assignment, payload: object = None) -> None:
@@ -236,7 +238,9 @@ class Context:
         Whether the work should stop. Check it in a plain `def`, which cannot be interrupted; an `async def` gets
         `CancelledError`.
 
-        Inside a step, it is also true after the step's own timeout or cancellation. If a function has read True here, its result is ignored. In a workflow, it becomes True when `Cancelled` is raised, but is False inside the steps of the cleanup.
+        Inside a step, it is also true after the step's own timeout or cancellation. If a function has read True here,
+        its result is ignored. In a workflow, it becomes True when `Cancelled` is raised, but is False inside the steps
+        of the cleanup.
         """
         return self._host.is_cancelled
 
@@ -271,7 +275,8 @@ class Context:
 
     def now(self) -> datetime:
         """
-        A deterministic clock: returns the time at which the latest operation ended, or else the task's start. Do not call it inside a step, where it raises.
+        A deterministic clock: returns the time at which the latest operation ended, or else the task's start. Do not
+        call it inside a step, where it raises.
         """
         if current_try.get() is not None:
             raise invalid("now", "is for the handler; inside a step, use datetime.now")

@@ -51,7 +51,8 @@ class FakeContext[P, R]:
     Steps run, and get twenty tries by default, without a backoff. Their results and errors pass through their stored
     form. Each undo runs as the step `NAME (undo)`.
 
-    When the handler waits, the supplied messages are delivered first. Then running steps get up to a second to finish. Then the time jumps to the earliest deadline. If there is none, `run` raises `WouldWait`.
+    When the handler waits, the supplied messages are delivered first. Then running steps get up to a second to finish.
+    Then the time jumps to the earliest deadline. If there is none, `run` raises `WouldWait`.
     """
 
     def __init__(
@@ -119,7 +120,8 @@ class FakeContext[P, R]:
         self.saves: dict[str, Any] = {}
         #: The `type` and `payload` of each `start`, by the name of the operation.
         self.started: dict[str, Json] = {}
-        #: The `to` and `message` of each `send` and `send_many`, by the name of the operation. For a `send_many`, `to` has its filter and options. It returns a count of 0, unless `results` replaces it.
+        #: The `to` and `message` of each `send` and `send_many`, by the name of the operation. For a `send_many`, `to`
+        #: has its filter and options. It returns a count of 0, unless `results` replaces it.
         self.sent: dict[str, Json] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []

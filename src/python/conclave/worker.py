@@ -115,8 +115,8 @@ class Worker:
 
     async def serve(self) -> None:
         """
-        Like `run`, on the current event loop, which must come from `conclave.new_event_loop`. It handles no signals, and
-        never exits the process. Cancelling it calls `stop`, and takes effect when the worker has left.
+        Like `run`, on the current event loop, which must come from `conclave.new_event_loop`. It handles no signals,
+        and never exits the process. Cancelling it calls `stop`, and takes effect when the worker has left.
         """
         try:
             if not isinstance(asyncio.get_running_loop(), HandlerLoop):

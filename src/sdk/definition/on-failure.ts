@@ -27,7 +27,7 @@ export interface FailedTask {
   readonly name?: string;
   /** The payload as it was submitted. It has not passed through the schema or `migrate`, because either may have caused the failure. */
   readonly payload: unknown;
-  /** The version of the type that submitted the payload. Absent if the task named none, as with version 1. */
+  /** The version of the code that submitted the payload. Absent if the submitter stated no version, as is usual for version 1. */
   readonly payloadVersion?: number;
   /** Set if the value stream has lost the payload, which is then null. */
   readonly isPayloadLost?: true;

@@ -73,7 +73,10 @@ export interface WorkflowTypeOptions<
   Result = ResultInput,
   Fields = IndexFields,
 > extends TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
-  /** Up to eight fields by which `where` finds runs. Each function gets the payload, and the handler's `index` changes a field. Default none. */
+  /**
+   * Up to eight fields by which `where` finds runs. Each function computes its field from the payload. The handler can change a field
+   * later with `context.index`. Default none.
+   */
   readonly index?: IndexFunctions<Payload, Fields> | undefined;
   /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
   readonly messages?: StandardSchema | undefined;
@@ -163,7 +166,10 @@ export interface WorkflowTypes {
 
 /** What the handler of a workflow with an `index` has besides. */
 export interface Indexing<Fields> {
-  /** Changes indexed fields, which are stored with the run's next step, wait or result. Throws `INVALID` for an unknown field, or inside a step. */
+  /**
+   * In a workflow that has an `index`, changes indexed fields. They are stored with the run's next step, wait or result. Throws `INVALID`
+   * for an unknown field, or inside a step.
+   */
   readonly index: (fields: Partial<Fields>) => void;
 }
 

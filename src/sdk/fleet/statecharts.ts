@@ -39,9 +39,12 @@ export interface StuckInstance {
 export interface CheckReport {
   /** Number of open instances. */
   readonly checked: number;
-  /** Number of those that the code could not continue. */
+  /** Number of open instances that the code could not continue. */
   readonly stuck: number;
-  /** Those instances in groups, largest first. A group has up to five `examples`, each with `id`, `name`, `version` and `reason`. */
+  /**
+   * The stuck instances, grouped by type and state, with the largest group first. A group has up to five `examples`, each with `id`,
+   * `name`, `version` and `reason`.
+   */
   readonly states: readonly {
     readonly type: string;
     /** The active leaf states, as dotted paths. Empty for instances that have not started. */

@@ -49,7 +49,7 @@ export interface Replayed {
   readonly problems: readonly string[];
   /** The status at that entry. Health and load are unknown, because heartbeats are not stored. */
   readonly status: StatusView;
-  /** `task`, `proposal` and `agent` return null for an id that did not exist yet or had been dropped. */
+  /** Returns null for an id that did not exist yet or had been dropped, as do `proposal` and `agent`. */
   task(id: string): TaskView | null;
   proposal(id: string): ProposalView | null;
   agent(id: string): AgentView | null;

@@ -26,7 +26,7 @@ export interface SourceMessage {
   readonly json: <Value = unknown>() => Value;
 }
 
-/** A task to submit, or a message to send. `to` is as in the step `send`, and so may have `orStart`. */
+/** A task to submit, or a message to send. `to` is a recipient as in `context.send`, and may have `orStart`. */
 export type RouteItem =
   | { readonly task: TaskInput }
   | {
@@ -60,7 +60,10 @@ export interface SourceOptions {
 
 /** The options of a source's `handle`. */
 export interface SourceHandleOptions {
-  /** An open connection of NATS client 2 or 3 over which to read the stream. It is never closed. Default: the agent's. */
+  /**
+   * An open connection over which to read the stream, from version 2 or 3 of the NATS client. Conclave never closes it. Default: the
+   * agent's.
+   */
   readonly connection?: NatsConnection | undefined;
   /** The stream's JetStream domain. Default: the agent's on its own connection, and none with `connection`. */
   readonly jetstreamDomain?: string | undefined;

@@ -6,8 +6,8 @@ import type { AnswerFor, MessageType } from './answers.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
-   * The payload of a task to start if no task has the name. If the recipient ends without reading the message, it goes to such a new
-   * task too. Default: `send` throws `NOT_FOUND` instead.
+   * The payload of a task to start if no task has the name. A new task is also started if the recipient ends without reading the message.
+   * Default: `send` throws `NOT_FOUND` instead.
    */
   readonly orStart?: Input | undefined;
   /**

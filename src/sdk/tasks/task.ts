@@ -161,7 +161,10 @@ export interface ResultOptions {
 export interface ReminderOptions {
   /** Makes the message a reminder: the task gets it after this long, unless it has ended. Default: no delay. */
   readonly delayMs?: number | undefined;
-  /** With `delayMs` or `everyMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
+  /**
+   * Names the reminder that `delayMs` or `everyMs` sets. A later reminder of this name to the same task replaces it, and `cancelReminder`
+   * removes it. Default none.
+   */
   readonly reminder?: string | undefined;
   /**
    * With `reminder`: repeats it at this interval, which is also the default of `delayMs`. A repetition is skipped while the previous
