@@ -54,7 +54,7 @@ function listOf(view: View): string {
   return schema === undefined ? fieldList([...membersOf(types.map(typeNamed))]) : schemaList(view, schema);
 }
 
-/** Fields whose description only repeats their name share the first line. */
+/** Fields whose description only repeats their name share the last line. */
 function schemaList({ name: view, without = [] }: View, schema: Schema): string {
   const fields = Object.entries(schema.properties ?? {}).filter(([name]) => !without.includes(name));
   const evident = fields.filter(
@@ -70,7 +70,7 @@ function schemaList({ name: view, without = [] }: View, schema: Schema): string 
       return `- **\`${labelOf(name, schema)}\`**${type}${isEvident(description, name) ? '' : `: ${sentenceOf(description)}`}`;
     });
   const names = evident.map(([name]) => `**\`${labelOf(name, schema)}\`**`);
-  return [...(names.length === 0 ? [] : [`- ${names.join(', ')}`]), ...items].join('\n');
+  return [...items, ...(names.length === 0 ? [] : [`- ${names.join(', ')}`])].join('\n');
 }
 
 function isEvident(description: string, names: string): boolean {
