@@ -20,11 +20,11 @@ import { describeError, taskText, thrownIn } from './task.ts';
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))
     .description(
-      'group failed tasks, retried steps and rejected calls by type and root cause; of a single group, also show an example and the actors',
+      'group failed tasks, retried steps and rejected calls by type and root cause; a single group is shown in detail',
     )
     .option(
       '--limit <n>',
-      'most groups to list, or actors of a single group (default: 50)',
+      'maximum number of groups; for a single group, of its actors (default: 50)',
       integer('limit', { min: 1, max: 500 }),
     )
     .action(onFleet(failures));

@@ -45,7 +45,7 @@ export function addHistory(program: Command): void {
     .option('--until <time>', 'up to this time')
     .option(
       '--timezone <zone>',
-      "of the times that you type and read (default: this machine's, but a date without an offset is UTC)",
+      "time zone for input and output (default: this machine's, but a date without an offset is UTC)",
       (zone) => parsedOrThrow('timezone', parseZone(zone)),
     )
     .option('--search <text>', 'only events with this text', text('search', { min: 1, max: SEARCH_MAX }))
@@ -57,7 +57,11 @@ export function addHistory(program: Command): void {
       integer('limit', { min: 1, max: EVENTS_MAX }),
     )
     .option('--task <id>', 'list the events of this instance of a statechart', idOrName('task'))
-    .option('--type <type>', 'with --name, instead of --task: the type of the instance', name('type', 'type'))
+    .option(
+      '--type <type>',
+      'the type of the instance; pass it with --name instead of --task',
+      name('type', 'type'),
+    )
     .option(
       '--name <name>',
       'with --type: the name of the instance',

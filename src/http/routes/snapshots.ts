@@ -41,7 +41,7 @@ export const consistent = querySchemas.one.properties?.['consistent'] as JsonSch
 const changes: JsonSchema = {
   type: 'boolean',
   description:
-    'after the first snapshot, an event `change` may stand for one; in place of `context`, it has an `edit` of the JSON text of the previous context, or nothing if that is unchanged',
+    'lets the server send any snapshot but the first as an event `change`. In place of `context`, that event has an `edit` of the JSON text of the previous context. Without an `edit`, the context is unchanged',
 };
 const common = {
   tags: ['tasks'],
@@ -55,7 +55,7 @@ const common = {
         type: 'string',
         pattern: '^[0-9]{1,15}(-[0-9]{1,15})?$',
         description:
-          'id of the last event that was read; the first snapshot is then no older or, with `events`, those resume after it',
+          'id of the last event that was read. The first snapshot is then at least as recent. With `events`, the emitted events resume after it',
       },
     },
   },
@@ -126,12 +126,12 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
           type: 'string',
           enum: ['name'],
           description:
-            'goes on with the next task of the name, and has no `end`; `vacant` says that the name has no task with a state',
+            'continues with the next task of the name, and has no `end`; `vacant` says that the name has no task with a state',
         },
         events: {
           type: 'boolean',
           description:
-            'adds the events of an actor, as `start`, `emitted` and `missed`; the stream then goes on with the next actor of the name, and has no `end`',
+            'adds the events of an actor, as `start`, `emitted` and `missed`; the stream then continues with the next actor of the name, and has no `end`',
         },
       }),
       required: ['task_type', 'name'],

@@ -49,11 +49,11 @@ export interface Replayed {
   readonly problems: readonly string[];
   /** The status at that entry. Health and load are unknown, because heartbeats are not stored. */
   readonly status: StatusView;
-  /** `task`, `proposal` and `agent` return null for an id that did not exist yet or had been dropped. */
+  /** Returns null for an id that did not exist yet or had been dropped, as do `proposal` and `agent`. */
   task(id: string): TaskView | null;
   proposal(id: string): ProposalView | null;
   agent(id: string): AgentView | null;
-  /** As `fleet.statecharts` would have answered. */
+  /** What `fleet.statecharts` would have returned. */
   statecharts(filter?: StatechartFilter): StatechartView[];
   /** The tasks that had not ended, oldest first, except for `coldTasks`. */
   openTasks(): TaskView[];
