@@ -1,4 +1,5 @@
 /** The names that the examples of the SDK's reference take for granted. Those examples are in the doc comments. */
+import { generateText, type LanguageModel } from 'ai';
 import { createMachine, setup } from 'xstate';
 import { z } from 'zod';
 import {
@@ -11,7 +12,7 @@ import {
 } from 'conclave';
 import { defineMachine } from 'conclave/machines';
 
-export { setup };
+export { generateText, setup };
 
 export const scan = defineTask('scan', {
   payload: z.object({ path: z.string() }),
@@ -40,3 +41,5 @@ export declare function countFiles(path: string): Promise<number>;
 export declare function charge(cart: string, idempotencyKey: string): Promise<string>;
 export declare function reserve(cart: string, idempotencyKey: string): Promise<void>;
 export declare function release(cart: string): Promise<void>;
+export declare function fetchToken(): Promise<string>;
+export declare const model: LanguageModel;

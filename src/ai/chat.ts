@@ -35,8 +35,8 @@ export interface ChatOptions {
   /** What the page shows for the error of a model or a tool. The error itself goes to the log. Default `An error occurred.` */
   readonly errorText?: ((error: unknown) => string) | undefined;
   /**
-   * The conversation so far: `[]`, or what an earlier task had as `chat.history`. With it, pages may edit and regenerate, so give the
-   * model `chat.messages`. Default none: the handler keeps its own list, and pages can only add to it.
+   * The conversation so far: `[]`, or what an earlier task had as `chat.history`. With it, pages may edit and regenerate, so pass
+   * `chat.messages` to the model. Without it, the handler keeps its own list, and pages can only add to it.
    */
   readonly history?: readonly ModelMessage[] | undefined;
 }
@@ -57,17 +57,17 @@ export interface ChatSession {
 /** What `chatSession` returns. */
 export interface Conversation extends ChatSession {
   /**
-   * Waits for the result of a `durable` call with this chat, and returns the messages to add. It also takes a text, which is then the whole
-   * answer, or a function that returns a result or a text. Whatever that function throws fails only this turn.
+   * Waits for the result of a `durable` call with this chat, and returns the messages to add. In place of a result, you can pass the whole
+   * answer as text, or a function that returns either. Whatever that function throws fails only this turn.
    */
   answer(result: object | string | (() => object | string)): Promise<ModelMessage[]>;
-  /** What to give the model: the turns that no edit has replaced, ending with the open question. */
+  /** The prompt for the model: the turns that no edit has replaced, ending with the open question. */
   readonly messages: ModelMessage[];
-  /** What to give the next task's session. Unlike `messages`, it has the ids of the questions, and those that failed. */
+  /** Pass this as the option `history` in a successor. Unlike `messages`, it includes failed questions, and the id of each question. */
   readonly history: ModelMessage[];
   /** What the page has sent with the latest question. */
   readonly request: ChatRequest;
-  /** Aborted when a page stops the answer to the latest question. Durable calls with this chat follow it by themselves. */
+  /** Aborted when a page stops the answer to the latest question. `durable` calls with this chat are aborted automatically. */
   readonly signal: AbortSignal;
 }
 

@@ -36,6 +36,10 @@ const modelKinds = new Map(
 /**
  * `durable(context, target, options)` takes the handler's second argument, and a `ToolLoopAgent` or a function such as `generateText`,
  * `streamText` or `embed`. It returns the same, with each model call and each tool call as a step. Throws `INVALID`.
+ *
+ * ```ts
+ * const { text } = await durable(context, generateText)({ model, prompt: 'Say hello.' });
+ * ```
  */
 export function durable<Target extends object>(
   context: TaskContext | Pick<TaskContext, 'step' | 'call' | 'signal'>,

@@ -7,36 +7,37 @@ import { Chat, type ChatSession } from './chat.ts';
 import { CALL_NAME_LENGTH_MAX } from './history/call-names.ts';
 
 export interface DurableOptions {
-  /** Begins the names of its steps, and has up to 80 characters. Each further use in a task adds a number. Default `ai`. */
+  /** The prefix of its step names, of up to 80 characters. If a task uses it again, a number is appended. Default `ai`. */
   readonly name?: string | undefined;
   /** A `chatSession`, whose pages get the answer as it arrives, with its tool calls and approvals. Default none. */
   readonly chat?: ChatSession | undefined;
   /**
-   * A stream that ends without a finish reason, as when a proxy cuts it off, is tried again. False accepts it at once, and true never
-   * does. Default: a second one is accepted, if the model has never given a reason.
+   * What to do if a model's stream ends without a finish reason, as when a proxy cuts it off. With true, the call is always retried. With
+   * false, the text is accepted. By default the call is retried, and a second such stream is accepted if the model has never sent a finish
+   * reason.
    */
   readonly wholeAnswers?: boolean | undefined;
   /**
-   * A chat's answer waits until the page or `approve` has decided on a tool that the provider runs. With false, the call returns the
-   * request, for the handler to decide. Default true.
+   * Applies to tools that the provider runs and that need approval. With true, a chat's answer waits until the page or `approve` has
+   * decided. With false, the call returns the approval request to the handler. Default true.
    */
   readonly hostedApprovals?: boolean | undefined;
   /** False keeps the model's reasoning from the chat's pages. Default true. */
   readonly sendReasoning?: boolean | undefined;
   /** False keeps the model's sources from the chat's pages. Default true. */
   readonly sendSources?: boolean | undefined;
-  /** False, or the names of the only tools whose results the chat's pages get. They see null for any other. Default true. */
+  /** Which tool results the chat's pages get: all, none, or those of the listed tools. Pages see null for the others. Default true. */
   readonly sendToolResults?: boolean | readonly string[] | undefined;
   /** Gets the text of a streamed model call as it arrives, inside its step, and not on replay. Pass `write`. Default none. */
   readonly onText?: ((text: string) => void) | undefined;
   /**
-   * Waits for the approval of a tool call, for example with `ask`. Default: writes and saves `{ type, toolName, toolCallId, input }`,
-   * and waits for the message `{ type, approved, reason }` with the same `type`.
+   * Waits for the approval of a tool call, for example with `ask`. By default, the request `{ type, toolName, toolCallId, input }` is
+   * written to the output and saved. The handler then waits for the message `{ type, approved, reason }` with the same `type`.
    */
   readonly approve?: ((request: ApprovalRequest) => PromiseLike<Approval>) | undefined;
   /** By the name of a tool: `retries`, `backoff`, `timeoutMs` and `errors` of its step, or `{ workflow: true }`. Default none. */
   readonly tools?: Readonly<Record<string, ToolOptions>> | undefined;
-  /** Groups whose `starts` limits apply to each model call. An agent must handle `permits`. Default none. */
+  /** The groups whose rate limits (`starts`) apply to each model call. Some agent must have the handler `permits`. Default none. */
   readonly limits?: readonly ModelLimit[] | undefined;
 }
 
@@ -62,7 +63,7 @@ export interface Approval {
 export interface ModelLimit {
   /** Such as `llm:acme`. */
   readonly group: string;
-  /** A call costs 1 of `requests`. Of `tokens`, it costs a quarter of its prompt's characters plus `maxOutputTokens`. */
+  /** With `requests`, each call costs 1. With `tokens`, it costs a quarter of its prompt's characters plus `maxOutputTokens`. */
   readonly counts: 'requests' | 'tokens';
 }
 

@@ -10,7 +10,7 @@ type Part =
 
 /** What a page has sent with a question. It comes from the user's browser, so check what you use. */
 export interface ChatRequest {
-  /** A new question, a changed one, or the wish for another answer. */
+  /** Whether the user asked a new question, edited one, or requested another answer. */
   readonly trigger: 'question' | 'edit' | 'regenerate';
   /** The id of the user message. */
   readonly messageId: string;

@@ -11,7 +11,8 @@ const CUT_LENGTH_MIN = 32;
 
 /**
  * `recentTurns(messages, length)` returns the latest whole turns whose JSON text has at most `length` characters, with a note in place of
- * each file. If the last turn alone is longer, its long texts and tool results are cut. It suits the payload of `continueAsNew`. Throws `INVALID`.
+ * each file. If the last turn alone is longer, its long texts and tool results are cut. Use it to keep the payload of `continueAsNew`
+ * small. Throws `INVALID`.
  */
 export function recentTurns(messages: readonly ModelMessage[], length: number): ModelMessage[] {
   if (!(length >= 0)) throw invalidField('length', 'must be a number of characters');

@@ -16,9 +16,9 @@ import { stored, storedLeniently, withMarks } from './stored.ts';
 import { libraryStep } from '../sdk/steps/library.ts';
 
 export interface ToolStep {
-  /** Unique in the task. A tool that is workflow code begins the names of its steps and waits with it. */
+  /** Unique in the task. A tool with `workflow: true` uses it as the prefix of its steps and waits. */
   readonly name: string;
-  /** The idempotency key of the tool's effects. Null in a tool that is workflow code, whose steps have their own. */
+  /** The idempotency key of the tool's side effects. Null in a tool with `workflow: true`, whose steps have their own. */
   readonly key: string | null;
 }
 

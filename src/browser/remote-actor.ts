@@ -16,11 +16,14 @@ import type {
 } from './task-types.ts';
 
 export interface RemoteActorOptions extends RemoteOptions {
-  /** Gets the error of a `send` that was refused or has timed out, and what a listener has no callback for. Default: `console.error`. */
+  /**
+   * Gets the error of a `send` that was refused or has timed out, and any error for which a listener has no callback. Default:
+   * `console.error`.
+   */
   readonly onError?: ((error: RemoteError) => void) | undefined;
   /**
-   * `name`: when the actor ends, its context becomes empty, and subscribers go on with the next actor of the name. It needs a token for
-   * the name. Default `task`: they keep the last context, and complete.
+   * What subscribers do when the actor ends. With `task`, the default, they keep the last context and complete. With `name`, they get an
+   * empty context, and then follow the next actor of that name. That needs a token for the name.
    */
   readonly follow?: 'task' | 'name' | undefined;
 }
@@ -29,7 +32,7 @@ export interface RemoteActorOptions extends RemoteOptions {
 export interface RemoteRequestSnapshot<
   Machine extends AnyStateMachine = AnyStateMachine,
 > extends RemoteSnapshot<Machine> {
-  /** What the action `reply` gave, or null. */
+  /** The value of the action `reply`, or null. */
   readonly answer?: unknown;
   /** The event has caused no transition. */
   readonly isIgnored?: boolean | undefined;
@@ -76,7 +79,7 @@ export interface RemoteActorHandle<Actor> {
     listener: ActorListener<EventOfActor<Actor>>,
     options?: ListenOptions<RemoteError>,
   ) => StopListening;
-  /** Reports each change. Without `follow: 'name'`, it completes when the actor ends, and goes on only after this page's next call. */
+  /** Reports each change. Without `follow: 'name'`, it completes when the actor ends, and resumes only after this page's next call. */
   readonly subscribe: (
     observer: Observer<ActorSnapshot<Actor>> | ((snapshot: ActorSnapshot<Actor>) => void) | undefined,
     error?: (error: unknown) => void,
@@ -93,7 +96,14 @@ interface Answered extends ServerSnapshot {
   readonly is_ignored?: boolean;
 }
 
-/** The instance that the token names. Create it once, outside of rendering: `remoteActor<typeof machine>({ url, token })`. */
+/**
+ * Returns a client for the instance or actor that the token names. Create it once, outside of rendering.
+ *
+ * ```ts
+ * const front = remoteActor<typeof doorChart>({ url: '/api', token: fetchToken });
+ * front.subscribe(({ value }) => console.log(value));
+ * ```
+ */
 export function remoteActor<Machine extends AnyStateMachine = AnyStateMachine>(
   options: RemoteActorOptions,
 ): RemoteActor<Machine>;

@@ -43,8 +43,8 @@ export function remoteChat<Class extends new (options: never) => object>(
 }
 
 /**
- * `turnOf(chat, message)` tells how the turn of a question or an answer stands, also after later turns and a reload. The chat's `messages`
- * change whenever it does. Returns undefined for a message that the chat does not have.
+ * `turnOf(chat, message)` returns the state of the turn to which a message belongs, even after later turns or a reload. Each change of
+ * that state also updates the chat's `messages`. Returns undefined for a message that the chat does not have.
  */
 export function turnOf(chat: object, { id }: { readonly id: string }): TurnState | undefined {
   const view = views.get(chat);

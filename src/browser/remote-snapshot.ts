@@ -16,7 +16,7 @@ export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachin
   readonly error: RemoteError | undefined;
   /** The tags of the active states. */
   readonly tags: ReadonlySet<string>;
-  /** `closed`: the instance has ended, or the server has refused the subscription for good. */
+  /** `closed`: the instance has ended, or the server has refused the subscription permanently. */
   readonly connection: 'connecting' | 'open' | 'closed';
   /** Whether it is in this state, or inside it. */
   matches(state: StateOf<Machine>): boolean;

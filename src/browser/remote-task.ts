@@ -10,9 +10,9 @@ export type RemotePiece = Exclude<OutputPiece, LogPiece>;
 export interface RemoteOutputOptions {
   /** The `cursor` of the last piece that was already read. Default: from the start. */
   readonly after?: string | undefined;
-  /** False: end after the output so far, instead of when the task ends. Default true. */
+  /** With false, the iterator ends after the output so far, and does not wait for the task to end. Default true. */
   readonly follow?: boolean | undefined;
-  /** Also the output of the tasks that it continues, and that continue it. */
+  /** Includes the output of the task's predecessors and successors. */
   readonly chain?: boolean | undefined;
   /** Also the output of its descendants, if the token grants that. */
   readonly descendants?: boolean | undefined;
@@ -26,12 +26,15 @@ export interface RemoteTask<Type = unknown> {
     message: MessageTo<Type>,
     options?: RemoteSendOptions,
   ): Promise<{ readonly id: string; readonly number: number }>;
-  /** Like `send`, but resolves with the task's answer. Throws `RemoteRejection` with its error, or `ALREADY_ENDED` if it ends first. */
+  /** Like `send`, but resolves with the task's reply. Throws `RemoteRejection` with its error, or `ALREADY_ENDED` if it ends first. */
   request<const Sent extends MessageTo<Type>>(
     message: Sent,
     options?: RemoteSendOptions,
   ): Promise<AnswerOf<Type, Sent>>;
-  /** Each piece once, across reconnects. Throws `NOT_FOUND` if there is no such task, and `USER_CHANGED` if its user has gone. */
+  /**
+   * Yields each piece of output once, across reconnects. Throws `NOT_FOUND` if there is no such task, and `USER_CHANGED` if the user has
+   * signed out or changed.
+   */
   output(options?: RemoteOutputOptions): AsyncGenerator<RemotePiece>;
 }
 

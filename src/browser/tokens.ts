@@ -38,8 +38,8 @@ const all = new Set<WeakRef<Tokens>>();
 const collected = new FinalizationRegistry<WeakRef<Tokens>>((each) => all.delete(each));
 
 /**
- * Call it when your backend has ended the session. Every client of the page drops its token and what it shows, and rejects the writes
- * that still wait. Those with a subscriber go on asking `token()`, and so show the next user.
+ * Call it when your backend has ended the session. Every client of the page drops its token and what it shows, and rejects the writes that
+ * still wait. A client that has a subscriber keeps calling `token()`, and so shows the next user's data.
  */
 export function signOut(): void {
   for (const each of [...all]) each.deref()?.signOut();

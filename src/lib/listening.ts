@@ -1,14 +1,17 @@
 /** The types of `on`, which the SDK and a page's client share. */
 
-/** `id` is for the option `after`. */
+/** Pass `id` as the option `after` to resume listening. */
 export type ActorListener<Event> = (event: Event, id: string) => unknown;
 
 export interface ListenOptions<Failure = unknown> {
   /** Resumes after the event with this id. Default: starts now. */
   readonly after?: string | undefined;
-  /** Called in place of events that are no longer kept, or that may have existed. Listening goes on. Default: logs a warning. */
+  /** Called if events may have been missed, because they are no longer kept. Listening continues. Default: logs a warning. */
   readonly onMissed?: (() => unknown) | undefined;
-  /** Gets the error that ends the listening, which is otherwise logged. In a page it also gets each failed try to connect, whose error `isRetryable`. */
+  /**
+   * Gets the error that ends the listening, which is otherwise logged. In a web page, it also gets a retryable error for each failed
+   * connection attempt.
+   */
   readonly onError?: ((error: Failure) => unknown) | undefined;
 }
 

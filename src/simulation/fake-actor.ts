@@ -50,14 +50,14 @@ export interface FakeActor<State = unknown, Methods = unknown, Event = unknown> 
 > {
   /** Returns the delay of each reminder that its methods have set, by name. */
   reminders(): Record<string, number>;
-  /** Makes the call of this reminder now, and removes it unless it repeats. Throws `NOT_FOUND`. */
+  /** Runs this reminder's call now, and removes it unless it repeats. Throws `NOT_FOUND`. */
   fire(reminder: string): Promise<unknown>;
 }
 
 /**
- * Returns an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
- * discards the changes of its call and runs its undos. Steps and waits are those of `fakeContext`, and of the options of a call only `as` counts.
- * Listeners get the events of a call before it resolves, and the options of `on` are ignored.
+ * Returns an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw discards the changes of
+ * its call and runs its undos. Steps and waits work as in `fakeContext`. A call ignores all options except `as`. Listeners get the events
+ * of a call before it resolves, and the options of `on` are ignored.
  */
 export function fakeActor<State, Methods, Event = unknown>(
   type: ActorType<State, Methods, Event> | ActorHandler<State, Methods, Event>,

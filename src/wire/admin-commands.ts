@@ -37,7 +37,7 @@ export const adminCommands = {
     routes: [{ method: 'POST', path: 'agents/:agent_id/drain', operationId: 'drainAgent' }],
   },
   retire: {
-    does: 'give an agent only the tasks that need its version or have diverged elsewhere, as after a rollback; `source:NAME` ends the wait of a source for its wider definition',
+    does: 'after a rollback, assign an agent only the tasks that need its version or have diverged elsewhere; with `source:NAME`, stop a source from waiting for its newer definition',
     done: 'is retired',
     state: 'retired',
     example: "retire agent_3 --reason 'rolled back'",

@@ -149,7 +149,7 @@ describe('a method of a stored error', () => {
 
   test.each([
     ['isRetryable', [Declined], ['again'], undefined],
-    ['isRetryable', [], [], 'give the step { errors: { Declined } }'],
+    ['isRetryable', [], [], 'pass the step { errors: { Declined } }'],
     ['isSoft', [Declined], [], 'private fields are not stored'],
   ])('%s, with the errors %j, answers or refuses', async (method, errors, expected, advice) => {
     const { effects, error } = await run(({ act }) => async (_, { step, sleep }) => {

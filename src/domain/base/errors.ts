@@ -71,7 +71,7 @@ export class ConclaveError extends Error {
   readonly code: ErrorCode;
   /** The fields at fault, each with its problem. May be empty. */
   readonly fields: readonly FieldProblem[];
-  /** Equal to `status`. Web frameworks read it and `expose`, and some assign to it. */
+  /** The same as `status`, under the name that web frameworks read. Some of them overwrite it. */
   statusCode: number;
   /** Whether a web framework may send the message to its client. */
   readonly expose: boolean;

@@ -18,7 +18,7 @@ export interface ScheduleFieldValues {
   readonly timezone?: string | undefined;
   /** Interval between ticks, at least 1,000. The first tick comes one interval after the schedule is set. */
   readonly everyMs?: number | undefined;
-  /** Also tick while one of its tasks is open. Default false: such ticks are skipped and counted. */
+  /** Submits a task even while the schedule's previous task is open. Default false: such ticks are skipped and counted. */
   readonly overlap?: boolean | undefined;
   /** A tick whose task cannot start within this time does not run. At least 1,000. Default: the latest missed tick runs, however late. */
   readonly lateMs?: number | undefined;

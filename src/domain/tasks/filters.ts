@@ -25,7 +25,7 @@ export interface TaskChoice {
   readonly type?: string | undefined;
   /** Id of the agent that has, or had, the latest attempt. */
   readonly agent?: string | undefined;
-  /** Id of an agent that had any of the attempts which the task keeps. */
+  /** Id of an agent that ran any of the task's retained attempts. */
   readonly triedOn?: string | undefined;
   /** A capability that the task requires. */
   readonly capability?: string | undefined;
@@ -41,7 +41,10 @@ export interface TaskChoice {
   readonly code?: string | undefined;
   /** The id of a group from `failures`. */
   readonly cause?: string | undefined;
-  /** The task ended at or after this time or, if it is open, was submitted then: `'1h'` ago, ISO 8601, or milliseconds since 1970. */
+  /**
+   * The task ended at or after this time. For an open task, its submission counts. Pass an age such as `'1h'`, ISO 8601 text, or Unix
+   * milliseconds.
+   */
   readonly since?: string | number | undefined;
   /** Like `since`, for the end of the range. */
   readonly until?: string | number | undefined;
@@ -51,32 +54,38 @@ export interface TaskChoice {
   readonly submitter?: string | undefined;
   /** The task's name. */
   readonly name?: string | undefined;
-  /** One of the task's tags, its own or inherited, or a list that it has all of. The whole tag must be equal, also in letter case. */
+  /** A tag that the task has or inherits, matched exactly. With a list, the task must have all of them. */
   readonly tag?: string | readonly string[] | undefined;
-  /** Id of the task whose children are meant. */
+  /** Id of the task's parent. */
   readonly parent?: string | undefined;
-  /** A state that the task's statechart is in, as a dotted path, or a list that it is in all of. It also matches the states inside it. */
+  /**
+   * A state that the task's statechart is in, as a dotted path. Its substates match too. With a list, the task must be in all of the
+   * states.
+   */
   readonly state?: string | readonly string[] | undefined;
   /** A step that the workflow waits at, is running, or has failed at. `item-#` matches `item-17` and every other number or id. */
   readonly step?: string | undefined;
-  /** The task's `version`: the highest that has run it, or that it asks for. */
+  /** The task's `version`, which is the highest version that has run it or that it requires. */
   readonly onVersion?: number | undefined;
   /** The version that first ran the task. */
   readonly startVersion?: number | undefined;
   /**
-   * The task has been in its current states or, without a statechart, its status since this time or longer. Given like `since`. With
-   * `state`, only the states at or inside that one count, so a transition in another region changes nothing.
+   * The task entered its current state at or before this time, which is written like `since`. For a task without a statechart, its status
+   * counts. With `state`, only that state and its substates count, so transitions in parallel regions are ignored.
    */
   readonly enteredBefore?: string | number | undefined;
-  /** The task cannot follow its code, and waits for other code. With this filter, a bulk retry takes these tasks instead of failed ones. */
+  /**
+   * The task has diverged: its code no longer matches its journal. With this filter, a bulk retry selects diverged tasks instead of failed
+   * ones.
+   */
   readonly diverged?: true | undefined;
-  /** The task is suspended or diverged, and has not read a message that it was sent. For an actor, that is a call which has not ended. */
+  /** The task is suspended or diverged, and has an unread message. For an actor, that means a call that has not ended. */
   readonly unread?: true | undefined;
-  /** The run was cancelled, and has left steps undone. With this filter, a forced bulk cancellation dismisses these runs. */
+  /** The run was cancelled, and some of its steps have not run. With this filter, a forced bulk cancellation dismisses these runs. */
   readonly unfinished?: true | undefined;
   /** Conditions on the fields of the type's `index`, such as `{ model: 'X', firmware: { lt: 2 } }`. It needs `type`. */
   readonly where?: Readonly<Record<string, unknown>> | undefined;
-  /** The task lacks a field of its type's `index`, or another version has computed it. It needs `type`. */
+  /** The task's index is missing a field, or was computed by another version. It needs `type`. */
   readonly unindexed?: true | undefined;
 }
 
@@ -131,7 +140,7 @@ export const taskSorts = ['name', 'state', 'entered'] as const;
 /** The cursor of a sorted list holds a name or a state. */
 export const TASK_CURSOR_MAX = 2_200;
 export const SORT_HELP =
-  'list only runs (tasks with a name or saved state), sorted by name (only those that have one), state, or when they entered it';
+  'sort by that key; lists only tasks with a name or saved state, and for name only named tasks';
 export const ARCHIVED_HELP = 'list the ended runs that have moved to the archive, instead of the other tasks';
 
 const taskFilters: Rows = {

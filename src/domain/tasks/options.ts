@@ -17,7 +17,10 @@ export interface TaskOptionValues {
   readonly requiredCapabilities?: readonly string[] | undefined;
   /** Free text, such as the address that the task concerns. The `text` filter searches it. Default none. */
   readonly target?: string | undefined;
-  /** Maximum number of retries after failed attempts. Default: this client's `settings.maxRetries`, else the leader's (3). Without a count, a task is tried for an hour if its service is down, or if another task has begun it. */
+  /**
+   * Maximum number of retries after failed attempts. Default: this client's `settings.maxRetries`, else the leader's (3). If you set no
+   * count, retries continue for an hour in two cases: the error shows that a service is down, or another task has started this one.
+   */
   readonly maxRetries?: number | undefined;
   /** An attempt that runs longer is aborted and counts as failed. Default: no limit. */
   readonly runTimeoutMs?: number | undefined;
@@ -29,12 +32,13 @@ export interface TaskOptionValues {
    */
   readonly runAt?: { getTime(): number } | number | string | undefined;
   /**
-   * The task fails with `EXPIRED` if no agent has it this long after its submission. A running workflow stops as for a
-   * cancellation. A plain task's running attempt continues, but none follows it. An actor that has a state does not expire. Default: never.
+   * A deadline, counted from the submission, at which the task fails with `EXPIRED`. A running workflow then stops as if it were
+   * cancelled. A plain task may finish its running attempt, but is not retried. An actor that has a state never expires. Default: no
+   * deadline.
    */
   readonly expiresMs?: number | undefined;
   /**
-   * The wait before a retry doubles from `firstMs` up to `maxMs`, and jitter shortens each by up to half. Default: the settings
+   * The backoff before a retry doubles from `firstMs` up to `maxMs`. Jitter shortens it by up to half. Default: the settings
    * `retryBackoffMs` (0.5 s) and `retryBackoffMsMax` (60 s, or `firstMs` if that is longer).
    */
   readonly backoff?:
@@ -43,9 +47,9 @@ export interface TaskOptionValues {
   /** Id of the only agent that may run the task. The task waits while that agent is away. Default: any agent. */
   readonly agent?: string | undefined;
   /**
-   * The task runs until it returns, is cancelled or replaced, or throws `DoNotRetry`. It starts again after any other error or loss, and
-   * moves between agents. With `rebalance: false`, it does not move for an even spread. With `progressTimeoutMs`, an attempt fails when it
-   * has not called `progress` for that long. Default false.
+   * The task runs until it returns, is cancelled or replaced, or throws `DoNotRetry`. It restarts after any other error, or if its agent
+   * dies. It may be moved to balance the load, unless you set `rebalance: false`. With `progressTimeoutMs`, an attempt fails when it has
+   * not called `progress` for that long. Default false.
    */
   readonly daemon?: DaemonOption | undefined;
   /**
@@ -59,32 +63,36 @@ export interface TaskOptionValues {
    */
   readonly group?: string | undefined;
   /**
-   * Up to ten texts by which lists and bulk changes find the task, such as `customer:42`. Its children inherit them, and its handler
-   * can add more with `tag`. They do not affect scheduling. Default none.
+   * Up to ten tags by which filters find the task, such as `customer:42`. Its children inherit them, and its handler can add more with
+   * `tag`. They do not affect scheduling. Default none.
    */
   readonly tags?: readonly string[] | undefined;
-  /** What each attempt uses of a `starts` limit, such as a model's tokens. A task that costs more than the limit fails. Default 1. */
+  /**
+   * How many units of a rate limit (`starts`) each attempt uses, such as a model's tokens. A task that costs more than the limit fails.
+   * Default 1.
+   */
   readonly cost?: number | undefined;
   /**
-   * At most one open task of a type has this name, and a second submit returns it, or waits behind it if it is being cancelled.
-   * A failed task keeps its name until it is retried,
-   * dropped or replaced. `fleet.named` finds the task. Default none.
+   * A name that is unique among the open tasks of the type. A second submit with this name returns the existing task. If that task is
+   * being cancelled, the new one is queued behind it. A failed task keeps its name until it is retried, dropped or replaced. `fleet.named`
+   * finds the task. Default none.
    */
   readonly name?: string | undefined;
   /**
-   * With `name`. True: a second submit returns the first task even after that has ended or failed, for 30 days. False: it starts another.
-   * Default: it starts another, but gets `ALREADY_ENDED` if it repeats the payload of a completed workflow or machine.
+   * Decides what a submit does after the task of this `name` has ended. With true, it returns that task, for 30 days. With false, it
+   * starts a new task. By default it starts a new task too, but throws `ALREADY_ENDED` if it repeats the payload of a completed workflow
+   * or machine.
    */
   readonly once?: boolean | undefined;
   /**
-   * Instead of returning the task that has the `name`, cancels it if it has not begun or is a daemon, and otherwise waits for its end. With
-   * `delayMs` this is a debounce. Default false.
+   * Replaces the open task of this `name`. The old task is cancelled if it has not begun or is a daemon. Otherwise the new task waits
+   * until the old one has ended. With `delayMs` this is a debounce. Default false.
    */
   readonly replaces?: boolean | undefined;
-  /** With `replaces`: the task is due at most this long after the first of the tasks that replaced each other. Default: no bound. */
+  /** The maximum wait of a debounce with `replaces`, counted from the first submit of the series. Default: no bound. */
   readonly maxDelayMs?: number | undefined;
   /**
-   * The task goes only to agents that have at least this version of its type, or that announce no versions. Default: the `version` of
+   * The lowest version of its type that may run the task. An agent that announces no versions may run it too. Default: the `version` of
    * `defineTask`, else 1.
    */
   readonly minVersion?: number | undefined;
@@ -98,12 +106,9 @@ export interface TaskOptionValues {
   readonly values?: 'exact' | undefined;
   /** For a machine: the payload is not its input, but the persisted snapshot from which it continues. Default false. */
   readonly fromSnapshot?: boolean | undefined;
-  /**
-   * Drops the task this long after its end, but no sooner than after 5 s. It only shortens the fleet's retention. Default: that
-   * retention.
-   */
+  /** Deletes the task this long after its end, but not within 5 s. It can only shorten the fleet's retention, which is the default. */
   readonly keepMs?: number | undefined;
-  /** Whether the events that a statechart's instance takes are stored as its history. Default true. */
+  /** Whether the events that a machine's instance processes are stored as its history. Default true. */
   readonly keepHistory?: boolean | undefined;
   /** Whether the task's output and logs are stored. Default: only those of workflows, instances and named tasks. */
   readonly keepOutput?: boolean | undefined;
@@ -112,11 +117,11 @@ export interface TaskOptionValues {
   /** The W3C `tracestate` that accompanies `traceparent`. Default: that of the active trace. */
   readonly tracestate?: string | undefined;
   /**
-   * Strings that the handler reads as `task.carried`, and that the task's children and messages inherit: at most 2 KiB. They are added to
-   * those of the client's option `carried`, or of the parent. Default none.
+   * Context to propagate, such as a tenant: at most 2 KiB of strings. The handler reads it as `task.carried`, and the task's children and
+   * messages inherit it. It is merged with the context of the client or the parent. Default none.
    */
   readonly carried?: CarriedInput | undefined;
-  /** The other headers of the task's trace, which travel like `carried`. Default: those of the active trace. */
+  /** Further headers of the task's trace, which are propagated like `carried`. Default: those of the active trace. */
   readonly propagated?: CarriedInput | undefined;
 }
 

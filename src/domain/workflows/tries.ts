@@ -22,7 +22,7 @@ export interface TaskTry {
   /** Ledger times, or null if they are not known. */
   readonly startedAt: number | null;
   readonly endedAt: number | null;
-  /** The message of its error. Of an error that a step's record keeps, the beginning. */
+  /** The message of its error, which is truncated if it comes from the journal. */
   readonly error: string | null;
   /** Its latest 100 log lines, each followed by its fields as JSON. */
   readonly log: readonly string[];

@@ -47,7 +47,7 @@ export interface NatsAuth {
   /** An authenticator from the `nats` package, which answers the server's challenge. */
   readonly authenticator?: ConnectionOptions['authenticator'] | undefined;
   /**
-   * TLS options, with certificates as files or text. `{}` requires TLS and null disables it. `false`, `0` and `''` count as not given.
+   * TLS options, with certificates as files or text. `{}` requires TLS and null disables it. `false`, `0` and `''` select the default.
    * Default: TLS is used if the server offers it, and `tls://` requires it.
    */
   readonly tls?: ConnectionOptions['tls'] | undefined;

@@ -16,8 +16,8 @@ const names: NamesOf<PrivateServerOptions> = {
 };
 
 /**
- * Starts a server and resolves when it is ready. Throws `NATS_SERVER_MISSING`, or `NATS_SERVER_FAILED`
- * with the end of the server's log when it does not come up or something else already serves `storeDir`.
+ * Starts a nats-server, and resolves when it is ready. Throws `NATS_SERVER_MISSING` if there is no such program. Throws
+ * `NATS_SERVER_FAILED`, with the end of the server's log, if it does not start or another server already uses `storeDir`.
  */
 export async function startPrivateServer(options: PrivateServerOptions = {}): Promise<PrivateServer> {
   checkNames(options, names);

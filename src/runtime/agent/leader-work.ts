@@ -8,7 +8,10 @@ import { Timeout } from '../messaging/timeout.ts';
 export interface LeaderTerm {
   /** Aborted when this agent stops leading, loses its connection or starts to leave, and when the call throws. */
   readonly signal: AbortSignal;
-  /** Grows with every term, also across a restore, and needs 64 bits. A resource that rejects a lower token than it has seen rejects former leaders. */
+  /**
+   * Grows with every term, also across a restore, and needs 64 bits. To shut out former leaders, have your resource refuse any token below
+   * the highest that it has seen.
+   */
   readonly fencingToken: number;
   /** Number of the term. */
   readonly term: number;

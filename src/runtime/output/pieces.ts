@@ -17,9 +17,9 @@ export interface ValuePiece extends OfTask {
   /** Values and log lines are numbered together, from 1 in each attempt. */
   readonly number: number;
   readonly value: unknown;
-  /** It was delivered before, and is delivered again because the last `restart` withdrew it together with a step's pieces. */
+  /** The reader has had this piece before. It comes again because the last `restart` withdrew it along with another step's pieces. */
   readonly isRepeat?: true;
-  /** Pass it as `after` to continue behind this piece. */
+  /** Pass it as `after` to resume after this piece. */
   readonly cursor: string;
 }
 
@@ -55,7 +55,7 @@ export interface RestartPiece extends OfTask {
   readonly kind: 'restart';
   /** The attempt whose pieces are withdrawn. After a fresh retry or a restore it is 1, because all output is withdrawn. */
   readonly attempt: number;
-  /** Everything that was read after this piece number of that attempt is withdrawn. */
+  /** The number of that attempt's last valid piece. Discard everything that you have read after it. */
   readonly kept: number;
   readonly cursor: string;
 }
@@ -63,7 +63,7 @@ export interface RestartPiece extends OfTask {
 export interface OutputOptions {
   /** The `cursor` of the last piece that was already read. Default: from the start. */
   readonly after?: string | undefined;
-  /** False: end after the output so far, instead of when the task ends. Default true. */
+  /** With false, the iterator ends after the output so far, and does not wait for the task to end. Default true. */
   readonly follow?: boolean | undefined;
   /** Reads every kept task of its `continueAsNew` chain, from the first to the last. Default false. */
   readonly chain?: boolean | undefined;

@@ -2,8 +2,9 @@ import { chainOf } from './error-chain.ts';
 import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 /**
- * What a step or wait throws when its workflow is cancelled or expires. `catch` and `finally` may then run further steps and
- * waits. The task then ends as cancelled or expired, unless the failure of such a step or child leaves the handler, which fails it.
+ * What a step or wait throws when its workflow is cancelled or expires. `catch` and `finally` may then run further steps and waits. The
+ * task then ends as cancelled or expired. But if one of those steps or children fails, and the handler does not catch the error, the task
+ * fails.
  */
 export class Cancelled extends Error {
   static {

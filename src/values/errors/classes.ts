@@ -182,7 +182,7 @@ export function guardMethods(
       if (typeof method !== 'function')
         throw refuse(
           name,
-          `give the step { errors: { ${error.constructor.name} } }, or test instanceof first`,
+          `pass the step { errors: { ${error.constructor.name} } }, or test instanceof first`,
         );
       try {
         return Reflect.apply(method, error, args) as unknown;

@@ -1,6 +1,6 @@
 import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
-/** What a step with `atMostOnce` throws if it was cut off, as by a crash. Its effect may or may not have happened. */
+/** What a step with `atMostOnce` throws if it was interrupted, as by a crash. Its side effect may or may not have happened. */
 export class Interrupted extends Error {
   static {
     recogniseAcrossCopies(this, 'Interrupted');

@@ -11,7 +11,7 @@ const texts: Readonly<Record<UnansweredReason, string>> = {
   skipped: 'was retried with skip, which has dropped the request',
 };
 
-/** Thrown by a request whose task has ended or failed without answering it. Its code is `ALREADY_ENDED`. */
+/** Thrown by a request whose recipient has ended or failed without a reply. Its code is `ALREADY_ENDED`. */
 export class Unanswered extends ConclaveError {
   static {
     recogniseAcrossCopies(this, 'Unanswered');
@@ -19,7 +19,7 @@ export class Unanswered extends ConclaveError {
 
   /** Id of the task that had the request last. */
   readonly task: string;
-  /** Only after `failed` can the request still take effect, if the task is retried. */
+  /** Why there is no reply. If it is `failed`, a retry of the task may still process the request. */
   readonly reason: UnansweredReason;
 
   constructor(task: string, reason: UnansweredReason, label = `task ${task}`) {

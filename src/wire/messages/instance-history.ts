@@ -49,7 +49,9 @@ export const HistoryEntrySchema = Closed({
   kind: words(moveKinds, '`actor`: the end of an actor, or an event or snapshot from one'),
   type: Text('type of the event, or the label of a timer'),
   data: Type.Unknown(
-    described("the event, the instance's input or the actor's result; null if there is none, or a preview"),
+    described(
+      "the event, the instance's input or the actor's result; null if there is none, or if `preview` replaces it",
+    ),
   ),
   preview: Type.Optional(PreviewSchema),
   error: Type.Optional(ErrorViewSchema),
@@ -75,9 +77,9 @@ export type HistoryEntry = Shown<typeof HistoryEntrySchema>;
 export const InstanceHistorySchema = Described('a page of the events that an instance has taken', {
   id: Text("id of the instance's task"),
   isActor: Type.Optional(Flag('present if it is an actor, whose events are calls')),
-  total: Count('entries that were ever recorded, which is the number of the latest'),
+  total: Count('number of entries that were ever recorded'),
   first: Count(
-    'number of the oldest entry that is still kept, which with `transitions` can be lower; `total` + 1 if there is none',
+    'number of the oldest retained entry, or `total` + 1 if there is none; with `transitions`, older entries may be retained',
   ),
   visited: Texts('leaf states that it was ever in, as dotted paths'),
   entries: Type.Array(HistoryEntrySchema, described('the page')),

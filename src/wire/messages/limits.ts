@@ -34,10 +34,12 @@ const useFields = {
   active: Count('handlers that run now, including those that outlived their attempt'),
   started: Count('cost started in the current window; 0 without a rate'),
   waiting: Count('pending tasks'),
-  isFull: Flag('there is no capacity for the oldest pending task or, without one, for a task of cost 1'),
+  isFull: Flag(
+    'the limit has no capacity for the oldest pending task; if none is pending, a task of cost 1 is assumed',
+  ),
   roomAt: Nullable(
     Type.Number(),
-    'when the window has that capacity; null if it has, if it never will, or without a rate',
+    'when a full rate limit will have capacity again; null if it is not full or never will have',
   ),
 };
 
@@ -53,14 +55,14 @@ export const LimitViewSchema = Closed({
   by: Nullable(Type.String(), 'who changed it; null if unknown'),
   reason: Nullable(Type.String(), 'why; null if not given'),
   ...useFields,
-  held: Count('pending tasks that have no capacity: `waiting` while it is full, else 0'),
+  held: Count('pending tasks that the limit delays'),
   groups: Nullable(
     Closed({
       total: Count('groups with a running or pending task, or a start in the window'),
       full: Count('those of them that are full'),
       top: Type.Array(GroupUseSchema, described(`up to ${GROUPS_SHOWN}: full ones first, then by backlog`)),
     }),
-    'for KIND:*, whose counts are sums over its groups, which is full if any of them is, and has the earliest of their times; else null',
+    'the groups of a KIND:* limit, or null; such a limit sums their counts, is full if any group is, and has their earliest `roomAt`',
   ),
 });
 export type LimitView = Shown<typeof LimitViewSchema>;

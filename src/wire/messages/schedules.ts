@@ -103,7 +103,7 @@ export const ScheduleViewSchema = Closed({
   timezone: Nullable(Type.String(), 'time zone of the expression; null for an interval'),
   everyMs: Nullable(Type.Integer(), 'the interval; null for cron'),
   ...picked(fieldSchemas, scheduleOptionNames),
-  overlap: Flag('it also ticks while one of its tasks is open'),
+  overlap: Flag('it submits a task even while an earlier one is open'),
   lateMs: Nullable(
     Type.Integer(),
     'a tick whose task cannot start within this time does not run; null for no limit',
@@ -119,7 +119,7 @@ export const ScheduleViewSchema = Closed({
     'null unless it is paused',
   ),
   now: Time(
-    "the current time in the clock of its ticks: the NATS server's for cron, ledger time for an interval",
+    "the current time by the schedule's clock: the NATS server's for cron, ledger time for an interval",
   ),
   next: Type.Array(Type.Number(), described('the coming ticks; empty while it is paused')),
   ticks: Count('ticks that ever got a task'),
@@ -135,9 +135,7 @@ export const ScheduleViewSchema = Closed({
   /** Only with `task`, if its payload is large. */
   payloadPreview: Type.Optional(PreviewSchema),
   payloadMarks: Type.Optional(
-    Text(
-      'only with a task that has exact values: where its payload is more than JSON, in a form for the SDK',
-    ),
+    Text('the type annotations with which the SDK restores values such as a Date in the payload'),
   ),
 });
 export type ScheduleView = Shown<typeof ScheduleViewSchema>;

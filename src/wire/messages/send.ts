@@ -139,7 +139,7 @@ export type ReceiptView = Shown<typeof ReceiptSchema>;
 
 export const WorkflowSchema = Closed({
   ...address,
-  /** Lists only the saved value of this name, and no messages or children. */
+  /** Lists only the journal entry or checkpoint of this name, and no messages or children. */
   value: Type.Optional(Label),
   /** Lists only the unread message of this number, and no values or children. */
   message: Type.Optional(Type.Integer({ minimum: 1 })),
@@ -263,9 +263,9 @@ export const WorkflowViewSchema = Described(
     id: Text('id of the task'),
     type: Text('task type'),
     name: Nullable(Type.String(), 'name of the task'),
-    parent: Nullable(Type.String(), 'id of the task whose child it is'),
+    parent: Nullable(Type.String(), 'id of its parent task'),
     status: words(taskStatuses, 'task status'),
-    note: Nullable(Type.String(), 'where it stands, in its own words'),
+    note: Nullable(Type.String(), 'a sentence that describes its progress'),
     wake: Nullable(WakeSchema, 'what wakes it; null unless it has suspended itself'),
     states: Texts('active leaf states of its statechart, as dotted paths'),
     totals: Described('lengths of the whole lists', {
@@ -278,11 +278,11 @@ export const WorkflowViewSchema = Described(
     children: Type.Array(
       ChildViewSchema,
       described(
-        'the latest 100 children and votes that it is done with, then those that are open or whose end is unread',
+        'its latest 100 finished children and votes, followed by those whose outcome it has not read yet',
       ),
     ),
     reminders: Type.Optional(
-      Described('its pending reminders; only with `details`, and if it has any', {
+      Described('its pending reminders; absent if it has none, or if the request lacked `details`', {
         total: Count('how many there are'),
         first: Type.Array(ReminderViewSchema, described('the 20 that are due first')),
       }),

@@ -22,7 +22,7 @@ const SettingViewSchema = Closed({
 
 export const SettingsViewSchema = Closed({
   settings: Type.Array(SettingViewSchema, {
-    description: 'those meant for users, and any other that is stored',
+    description: 'the settings that are meant for users, and any other that has a stored value',
   }),
   areStored: Type.Boolean({
     description: 'false for a ledger from before format 10, which stores none',

@@ -8,8 +8,7 @@ export const submitter = Type.Optional(
       isVerified: Type.Boolean({ description: 'an HTTP server has authenticated the name' }),
     },
     {
-      description:
-        'who has asked for the task or proposal, or for the task or call that has begun it; absent if unknown',
+      description: 'who submitted it, or submitted the task or call that started it',
     },
   ),
 );

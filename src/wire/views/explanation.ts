@@ -100,7 +100,10 @@ export const ExplanationViewSchema = Closed({
   text: Text('one sentence that explains the status'),
   until: Nullable(Type.Number(), 'time of its next step, or null'),
   limits: Type.Optional(
-    Type.Array(HoldSchema, described('the limits that hold it, longest first; absent if none does')),
+    Type.Array(
+      HoldSchema,
+      described('the limits that delay it, the longest delay first; absent if none does'),
+    ),
   ),
   missingVersion: Type.Optional(
     Described('only if the agents of its type all have a lower version than it needs', {
@@ -109,7 +112,7 @@ export const ExplanationViewSchema = Closed({
     }),
   ),
   failing: Type.Optional(
-    Described('only if it, or a task that it waits for, has failed and is tried again', {
+    Described('the work that is being retried, in this task or in one that it waits for', {
       id: Text('id of that task'),
       type: Text('its type'),
       step: Nullable(Type.String(), 'the step that has failed; null for the handler itself'),
@@ -120,12 +123,12 @@ export const ExplanationViewSchema = Closed({
     Type.Array(
       BlockerSchema,
       described(
-        'only if it waits for children or requests: the task that it waits for, the one that this waits for, and so on, down to the one that holds it up',
+        'the chain of children or recipients that it waits for; the last one is the cause of the wait',
       ),
     ),
   ),
   wait: Type.Optional(
-    Described('only if it waits, other than for its approval: the parts of `text`', {
+    Described('the reason for its wait, in structured form; absent for a wait for approval', {
       code: words(waitCodes, 'what it waits for'),
       cause: Text('the cause as a clause'),
       notes: Texts('remedies, and what else affects the wait'),
@@ -141,7 +144,7 @@ export const ExplanationViewSchema = Closed({
     }),
   ),
   cleanup: Type.Optional(
-    Described('only if a cancellation would now run its cleanup', {
+    Described('present if cancelling the task now would run its cleanup', {
       lastTries: Count('steps between two tries that would get a last one'),
     }),
   ),

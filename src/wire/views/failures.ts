@@ -75,7 +75,7 @@ export const FailureGroupSchema = Closed({
     Type.Array(
       PlaceSchema,
       described(
-        `only of failed tasks: where the latest ${PLACES_SAMPLE} failed; the ${PLACES_MAX} most frequent, in that order`,
+        `the ${PLACES_MAX} steps at which the latest ${PLACES_SAMPLE} tasks failed most often; absent for rejected calls`,
       ),
     ),
   ),
@@ -89,7 +89,7 @@ export const FailuresViewSchema = Described(
     groups: Type.Array(
       FailureGroupSchema,
       described(
-        'those that add most to `total` first, then the largest; each example is the latest task of its group, with only its last attempt',
+        'the groups, sorted by their share of `total` and then by size; each example is the latest task of its group, with only its last attempt',
       ),
     ),
     retrying: Type.Optional(
@@ -102,7 +102,7 @@ export const FailuresViewSchema = Described(
     ),
     total: Count('matching failed tasks, and rejected calls that no caller awaited'),
     rejected: Type.Optional(
-      Described('matching rejected calls; absent if there are certainly none', {
+      Described('matching rejected calls; absent if none can match', {
         count: Count('all of them'),
         unawaited: Count('those that are part of `total`'),
         unlisted: Count('those in groups that are not listed'),

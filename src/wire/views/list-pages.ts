@@ -31,7 +31,7 @@ export const TasksPageSchema = Described('a page of tasks', {
   next,
   unindexed: Type.Optional(
     Count(
-      'only with `where` or `by`: the tasks that match the rest of the filter, and are left out because they lack a current value of a field; in the archive, those that this page has passed',
+      'with `where` or `by`, the number of otherwise matching tasks that were skipped because their index is missing or outdated; in the archive, it counts only this page',
     ),
   ),
   groups: Type.Optional(
@@ -44,7 +44,7 @@ export const TasksPageSchema = Described('a page of tasks', {
   byType: Counts('all tasks in memory and all cold tasks by type, ignoring the filter'),
   unlisted: Type.Optional(
     Count(
-      'only in a view of the past: the tasks that were cold then and may match, which the list and its total leave out',
+      'in a view of the past, the number of tasks that may match but were cold then; neither the list nor its total has them',
     ),
   ),
   archivedRuns: Type.Optional(

@@ -33,7 +33,7 @@ export const StatechartViewSchema = Closed({
         oldestAt: Type.Optional(Time('since when the longest-waiting open instance has been in this state')),
       }),
       described(
-        'only for a requested type: instances of all versions by state; a state includes its descendants',
+        'the number of instances in each state, over all versions; a state includes its substates; present only if you ask for one type',
       ),
     ),
   ),

@@ -37,7 +37,10 @@ export const TypeViewSchema = Closed({
   ),
   ...definitionFields,
   versions: Type.Optional(
-    Type.Array(Type.Integer(), described('the versions in service, or else the last that were; ascending')),
+    Type.Array(
+      Type.Integer(),
+      described('the versions that agents run now, or ran last, in ascending order'),
+    ),
   ),
   agents: Type.Optional(
     Type.Array(Type.String(), described(`up to ${TYPE_AGENTS_MAX} of the agents in service that handle it`)),

@@ -108,7 +108,9 @@ export const TypeSummarySchema = Described('the steps, the methods and the versi
   unread: Type.Optional(Count('how many of them the filter `unread` selects; absent if none')),
   steps: Type.Array(
     StepSummarySchema,
-    described(`in the order in which the sampled tasks took them; at most ${STEP_ROWS_MAX} have a name`),
+    described(
+      `the steps, in the order in which the sampled tasks ran them; at most ${STEP_ROWS_MAX} are named`,
+    ),
   ),
   sampled: Count(
     `tasks in the sample: up to ${STEP_SAMPLE} open ones and as many that completed or failed, the latest submitted`,

@@ -75,7 +75,7 @@ export const ErrorViewSchema = Closed({
   stack: Type.Optional(Text('stack trace, one line per frame, innermost first')),
 });
 
-export const PreviewSchema = Described('stands for a value that was left out, and is null there', {
+export const PreviewSchema = Described('replaces a large value, whose own field is then null', {
   text: Text('the start of its JSON text'),
   bytes: Count('size of its whole JSON text'),
   hash: Type.Optional(Text('only of a value in the value stream: SHA-256 of its JSON text, in base64url')),
@@ -92,7 +92,7 @@ const outcomeFields = {
   attempt: Count('number of the latest attempt, from 1; 0 before the first'),
   unread: Type.Optional(Count('messages that it had not read when it ended; absent if there were none')),
   unfinished: Type.Optional(
-    Described('only of a cancelled run that has left steps undone, until it is finished or dismissed', {
+    Described('the steps that a cancelled run has not run; present until the run is finished or dismissed', {
       steps: Type.Array(Type.String(), { description: 'the steps that a retry with `finish` runs first' }),
       needsAttention: Type.Optional(
         Flag('one may be a compensation or has failed tries, or the cleanup has not ended'),
@@ -139,13 +139,13 @@ export const ProgressViewSchema = Closed({
 });
 export type ProgressView = Shown<typeof ProgressViewSchema>;
 
-export const RunningStepsSchema = Described('only while steps are running, from heartbeats', {
+export const RunningStepsSchema = Described('the steps that are running, according to heartbeats', {
   names: Texts('the first 10 of them'),
   since: Type.Optional(Type.Array(Type.Number(), described('when each of those began'))),
   total: Count('how many are running'),
 });
 
-export const TickSchema = Described('only of a task that a schedule submitted', {
+export const TickSchema = Described('the tick for which a schedule submitted the task', {
   schedule: Text('name of the schedule'),
   at: Time('the time for which the tick was planned, or that of a manual run'),
   isManual: Flag('the run was requested, and is no tick'),
@@ -175,7 +175,7 @@ const OperationView = (description: string) =>
   );
 
 export const DivergedSchema = Described(
-  'only while the task cannot follow its code; it is suspended, except while an agent tries it',
+  'present while the code does not match the journal; the task is then suspended, except while an agent tries a replay',
   {
     since: Time('when it first diverged'),
     expected: OperationView('the first record that the replay did not reach; null if the agent named none'),
@@ -190,22 +190,26 @@ export const DivergedSchema = Described(
 const taskFields = {
   ...outcomeFields,
   tick: Type.Optional(TickSchema),
-  version: Type.Optional(Count('the version of its type that an agent needs to take it; default 1')),
-  startVersion: Type.Optional(Count('the version that first ran it; once it has run, default 1')),
+  version: Type.Optional(Count('the lowest version of its type that may run it; default 1')),
+  startVersion: Type.Optional(
+    Count('the version that first ran it; if it has run and this is absent, that was version 1'),
+  ),
   ranVersion: Type.Optional(
     Count('the highest version that has run it, if an unread message has raised `version` above that'),
   ),
-  parent: Type.Optional(Text('id of the task whose child it is')),
+  parent: Type.Optional(Text('id of its parent task')),
   submitter,
   messageFor: Type.Optional(
-    Text('id of the task whose schema refused the message that is its payload; a retry delivers it'),
+    Text(
+      'set if this task only keeps an invalid message as its payload: the id of the recipient, to which a retry delivers it',
+    ),
   ),
   predecessor: Type.Optional(Text('id of the task that it continues')),
   successor: Type.Optional(
     Text('id of the task that continues it; the outcome is that of the latest successor'),
   ),
   cleanup: Type.Optional(
-    Described('only while the task cleans up after it was cancelled or has expired', {
+    Described('the cleanup that is running after a cancellation or expiry', {
       since: Time('when the cleanup began'),
       until: Time(
         'when the task ends at the latest; while a pause holds the cleanup, if that ended now; while it waits for its descendants, without that wait; for a diverged task, if code follows it at its next offer',
@@ -215,31 +219,34 @@ const taskFields = {
   ),
   diverged: Type.Optional(DivergedSchema),
   waiting: Type.Optional(
-    Described('only of a task that has saved, suspended or been sent a message', {
-      kind: Type.Optional(
-        words(
-          taskKinds,
-          'what it is, as its agent has announced; inferred before its first attempt, and for a bare handler',
+    Described(
+      'what the task waits for; present once it has saved a value, suspended or been sent a message',
+      {
+        kind: Type.Optional(
+          words(
+            taskKinds,
+            'what it is, as its agent has announced; inferred before its first attempt, and for a bare handler',
+          ),
         ),
-      ),
-      note: Nullable(Type.String(), 'where it stands, in its own words'),
-      wakeAt: Nullable(Type.Number(), 'when it wakes at the latest; null unless suspended until a time'),
-      unread: Count('messages that it was sent and has not read'),
-      openChildren: Count('its children and votes that have not ended'),
-      states: Texts('active leaf states of its statechart, as dotted paths'),
-      undoing: Type.Optional(
-        words(['begun', 'done'], "only if it, or an actor's call, is being undone or has been"),
-      ),
-      actor: Type.Optional(
-        Described('only of an actor that has run', {
-          call: Nullable(Type.Integer(), 'number of the unread message whose method has begun a step'),
-        }),
-      ),
-    }),
+        note: Nullable(Type.String(), 'a sentence that describes its progress'),
+        wakeAt: Nullable(Type.Number(), 'when it wakes at the latest; null unless suspended until a time'),
+        unread: Count('messages that it was sent and has not read'),
+        openChildren: Count('its children and votes that have not ended'),
+        states: Texts('active leaf states of its statechart, as dotted paths'),
+        undoing: Type.Optional(
+          words(['begun', 'done'], "only if it, or an actor's call, is being undone or has been"),
+        ),
+        actor: Type.Optional(
+          Described('only of an actor that has run', {
+            call: Nullable(Type.Integer(), 'number of the unread message whose method has begun a step'),
+          }),
+        ),
+      },
+    ),
   ),
   enteredAt: Type.Optional(
     Time(
-      'only of a task with a name or saved state: when it entered its states or, without a statechart, its status',
+      'when a task with a name or saved state entered its current state; without a statechart, its status counts',
     ),
   ),
   index: Type.Optional(
@@ -248,10 +255,8 @@ const taskFields = {
     }),
   ),
   indexError: Type.Optional(Text('why its index could not be computed')),
-  failingSince: Type.Optional(
-    Time('only while a step has failed and is tried again: when it was first tried'),
-  ),
-  canRetryNow: Type.Optional(Flag('it pauses between two tries, and a retry with `now` ends that pause')),
+  failingSince: Type.Optional(Time('when the step that is being retried was first tried')),
+  canRetryNow: Type.Optional(Flag('it is in backoff, which a retry with `now` would end')),
   type: Text('task type, which selects the handler'),
   priority: Type.Integer({ minimum: 1, maximum: 10, description: '10 goes first' }),
   target: Nullable(Type.String(), 'free text given at submission'),
@@ -285,33 +290,36 @@ const taskFields = {
     Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),
   ),
   storedOutput: Type.Optional(
-    Described('only if some of its output is stored: where that ends', {
+    Described('the position at which its stored output ends', {
       attempt: Count('the attempt of the last stored piece'),
       number: Count('the number of that piece'),
       discarded: Count('a fresh retry has withdrawn the output up to this attempt; otherwise 0'),
     }),
   ),
   failureHook: Type.Optional(
-    Described('only of a task that is read by its id: the hook of its latest failure, while that is kept', {
+    Described('the `onFailure` task of its latest failure; not included in lists', {
       id: Nullable(Type.String(), "the hook's task; null until it has been submitted"),
       status: words(taskStatuses, 'its status; pending until it has been submitted'),
     }),
   ),
-  owesCleanup: Type.Optional(Flag('only of a failed workflow: a cancellation would run its cleanup')),
+  owesCleanup: Type.Optional(Flag('the workflow has failed, and cancelling it would run its cleanup')),
   retryAdvice: Type.Optional(
-    Described('only of a failed task that is read by its id, if a plain retry is refused or may not help', {
-      allows: words(
-        ['any', 'restart', 'none'],
-        'which retries are accepted; restart means `from` or `fresh`',
-      ),
-      text: Text('the reason, and the remedy if there is one'),
-      canAskAgain: Type.Optional(
-        Flag('a retry that asks again would open a new vote for it or a descendant'),
-      ),
-    }),
+    Described(
+      'why a plain retry of this failed task would be refused or may not help; not included in lists',
+      {
+        allows: words(
+          ['any', 'restart', 'none'],
+          'which retries are accepted; restart means `from` or `fresh`',
+        ),
+        text: Text('the reason, and the remedy if there is one'),
+        canAskAgain: Type.Optional(
+          Flag('a retry that asks again would open a new vote for it or a descendant'),
+        ),
+      },
+    ),
   ),
   payloadPreview: Type.Optional(PreviewSchema),
-  incomplete: Type.Optional(Text('why parts in the value stream are left out')),
+  incomplete: Type.Optional(Text('why the view lacks data that is in the value stream')),
   isShortened: Type.Optional(Flag('attempt errors were truncated and logs omitted to fit a NATS message')),
   traceparent: Type.Optional(Text('W3C traceparent of the task')),
 };
@@ -409,7 +417,9 @@ export const ProposalViewSchema = Closed({
   task: Nullable(Type.String(), 'the task that waits for it'),
   taskName: Type.Optional(Text('the name of that task, if it has one; only over HTTP with the scope read')),
   awaitsCaller: Type.Optional(
-    Flag("whether it needs the caller's ballot; only in the inbox, and of one open proposal with teams"),
+    Flag(
+      "whether it awaits the caller's ballot; present in the caller's inbox, and when you read a single open proposal that has teams",
+    ),
   ),
   tally: TallySchema,
   electorate: Type.Array(
@@ -421,11 +431,11 @@ export const ProposalViewSchema = Closed({
       ),
       error: Type.Optional(VoterErrorSchema),
     }),
-    described('eligible voters, fixed once taken; empty if only people or a panel decide'),
+    described(
+      'the eligible voters, who do not change once they are chosen; empty if only people or a panel decide',
+    ),
   ),
-  awaitsElectorate: Type.Optional(
-    Flag('true if the agents are to vote, and no electorate has been taken yet'),
-  ),
+  awaitsElectorate: Type.Optional(Flag('the agents are to vote, but the electorate has not been chosen yet')),
   ballots: BallotsSchema('ballots of the electorate or the panel'),
   panel: Type.Optional(PanelSchema),
   choice: Type.Optional(Text('the choice that the panel approved')),
@@ -438,7 +448,7 @@ export const ProposalViewSchema = Closed({
   sender: Type.Optional(
     Type.String({
       description:
-        'verified sender of the last message that the asking task had read, unless that is the submitter',
+        'verified sender of the last message that the asking task had read; absent if that is the submitter',
     }),
   ),
   people: Nullable(
@@ -456,7 +466,7 @@ export const AgentViewSchema = Closed({
       suspicions,
       'beats: its heartbeats are late; inbox: it sends heartbeats but does not answer messages',
     ),
-    'why it is suspect; null: it is not',
+    'why it is suspect: its heartbeats are late (beats), or it does not answer messages (inbox); otherwise null',
   ),
   incarnation: Text('identifies one run of its process'),
   capabilities: Texts('capabilities of the agent'),
@@ -470,7 +480,7 @@ export const AgentViewSchema = Closed({
           Type.Array(Count('a version'), described('the older handlers that it keeps for begun tasks')),
         ),
       }),
-      described('types that are not listed have version 1; absent if it has announced no versions'),
+      described('its version of each task type; a type that is not listed has version 1'),
     ),
   ),
   priority: Type.Number(described('weight in elections and in votes by priority')),
@@ -485,13 +495,11 @@ export const AgentViewSchema = Closed({
         slots: Count('how many of these it runs at once'),
         running: Count('slots in use'),
       }),
-      described(
-        'how its slots are divided, if it was given no `slots`; absent if every task may use every slot',
-      ),
+      described('its default pools of slots; absent if `slots` was set, so that any task may use any slot'),
     ),
   ),
   electable: Flag('whether it can become leader'),
-  retired: Type.Optional(Flag('present if it gets only the tasks that need its code')),
+  retired: Type.Optional(Flag('present if it is retired, and gets only the tasks that need its version')),
   labels: Type.Record(Type.String(), Type.String(), described('free-form')),
   running: Count('slots in use'),
   completed: Count('tasks it has completed since it joined'),
@@ -690,15 +698,12 @@ export const StatusViewSchema = Described('fleet status', {
     }),
   ),
   archive: Type.Optional(
-    Described(
-      'what has left memory for the archive, and does not count among the tasks; absent if it is empty',
-      {
-        runs: Count('ended runs'),
-        keys: Count('idempotency keys'),
-        blocks: Count('the blocks that hold them'),
-        bytes: Count('its size in the value stream'),
-      },
-    ),
+    Described('the contents of the archive, which `tasks` does not count; absent if it is empty', {
+      runs: Count('ended runs'),
+      keys: Count('idempotency keys'),
+      blocks: Count('the blocks that hold them'),
+      bytes: Count('its size in the value stream'),
+    }),
   ),
   recovery: Described('recovery counts', {
     deaths: Count('agents found dead'),
@@ -708,14 +713,14 @@ export const StatusViewSchema = Described('fleet status', {
   ledgerRoundTripMs: Type.Optional(
     Type.Number(
       described(
-        'the round trip from the leader to the NATS server that leads the ledger, milliseconds; absent without a leader, and in the past',
+        'the round trip from the leader to the NATS server that leads the ledger, milliseconds; absent without a leader, and in a view of the past',
       ),
     ),
   ),
   durability: DurabilityViewSchema,
   format: FormatViewSchema,
   capacity: Type.Optional(
-    Described('how full the fleet is; absent without a leader, and in the past', {
+    Described('how full the fleet is; absent without a leader, and in a view of the past', {
       limits: Type.Array(
         Closed({
           setting: Text('the setting that is the limit, such as keptBytesMax'),

@@ -54,7 +54,7 @@ test('each call of a client or agent has an example', () => {
 describe('the examples in doc comments', () => {
   const examples = new Map([...pages.values()].flatMap((page) => [...blocksByHeading(page, 'ts')]));
   const main =
-    /^((connect|lazy|join)Fleet|(define|declare)[A-Z]\w+|fleet\.(submit|named|actor|send|task|tasks|cancel|retry|schedule|propose|status)|context\.(step|sleep|call|receive|accept|ask))$/;
+    /^((connect|lazy|join|simulate)Fleet|durable|remoteActor|(define|declare)[A-Z]\w+|fleet\.(submit|named|actor|send|task|tasks|cancel|retry|schedule|propose|status)|context\.(step|sleep|call|receive|accept|ask))$/;
 
   test('cover the main functions', () => {
     const found = [...examples].filter(([heading]) => main.test(heading));

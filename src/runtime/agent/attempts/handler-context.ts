@@ -26,7 +26,10 @@ export interface AttemptContext {
    * plain task only with `keepOutput`. Throws `TOO_LARGE`, or `INVALID` if the value cannot be sent.
    */
   readonly write: (value: unknown) => void;
-  /** Sends a log line to the same readers, and never throws. It is stored like a value, and the last 4 KiB also with a failed attempt. */
+  /**
+   * Sends a log line to the same readers, and never throws. The line is stored under the same rules as a `write`. A failed attempt also
+   * stores the last 4 KiB of its log.
+   */
   readonly log: (text: string, fields?: object) => void;
 }
 

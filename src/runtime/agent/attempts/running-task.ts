@@ -9,7 +9,7 @@ import { carriedIn, type Carried } from '../../../domain/base/carried.ts';
 import type { Submitter } from '../../../domain/base/submitter.ts';
 
 /**
- * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
+ * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate side effects by `id`,
  * which every attempt shares, or fence writes with `attemptToken`.
  */
 export interface RunningTask<Payload = unknown> {
@@ -22,8 +22,8 @@ export interface RunningTask<Payload = unknown> {
   /** Grows with every leader. Attempts under one leader share it, so it does not fence off an earlier attempt. */
   readonly fencingToken: number;
   /**
-   * Grows from one attempt to the next, also across a restore, so a resource that refuses a lower token than it has seen refuses stale
-   * attempts. Store it in 64 bits.
+   * A fencing token that grows with each attempt, even across a restore. To shut out stale attempts, have your resource refuse any token
+   * below the highest that it has seen. Store it in 64 bits.
    */
   readonly attemptToken: number;
   /** The payload. If the type has a schema, the schema's output. */
@@ -38,7 +38,10 @@ export interface RunningTask<Payload = unknown> {
   readonly tracestate?: string;
   /** Set if a schedule submitted the task. `tick.at` is the planned time, the same in each attempt. */
   readonly tick?: Tick;
-  /** Who has submitted the task, or the task or call that has begun it. Absent for a schedule's task, and if the request had no name. */
+  /**
+   * Who submitted the task. A task that another task or call has started inherits the submitter. Absent for a schedule's task, and for an
+   * anonymous request.
+   */
   readonly submitter?: Submitter;
   /** The task's name, if it has one. */
   readonly name?: string;
@@ -53,7 +56,9 @@ export interface RunningTask<Payload = unknown> {
    * that version 2 added.
    */
   readonly startVersion: number;
-  /** What the task carries, such as a tenant and the headers of its trace. It is the same in each attempt, and may be empty. */
+  /**
+   * The context that was propagated with the task, such as a tenant and trace headers. It is the same in each attempt, and may be empty.
+   */
   readonly carried: Carried;
 }
 
