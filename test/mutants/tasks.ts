@@ -200,7 +200,7 @@ export const tasks: readonly Mutant[] = [
   },
   {
     breaks: 'two attempts under one leader have the same attemptToken',
-    file: 'src/domain/fleet/apply-task.ts',
+    file: 'src/domain/fleet/apply-attempt.ts',
     find: 'state.format >= introducedIn.attemptTokens ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
     tests: of('unit/tasks/interruptions', 'attemptToken is the sequence of the assignment'),

@@ -329,6 +329,8 @@ export const oldFormatReaders: readonly string[] = [
   'src/domain/checks/invariants.ts',
   'src/domain/cold/core.ts',
   'src/domain/failure-hooks/outdated-hooks.ts',
+  'src/domain/fleet/apply-attempt.ts',
+  'src/domain/fleet/apply-manual-retry.ts',
   'src/domain/fleet/apply-task.ts',
   'src/domain/fleet/apply.ts',
   'src/domain/fleet/empty-state.ts',
