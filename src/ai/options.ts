@@ -28,7 +28,10 @@ export interface DurableOptions {
   readonly sendSources?: boolean | undefined;
   /** Which tool results the chat's pages get: all, none, or those of the listed tools. Pages see null for the others. Default true. */
   readonly sendToolResults?: boolean | readonly string[] | undefined;
-  /** Gets the text of a streamed model call as it arrives, inside its step, and not on replay. Pass `write`. Default none. */
+  /**
+   * Called with each piece of text that the model streams. It runs inside the step, so a replay does not call it. To stream the text to the
+   * task's output, pass the context's `write`. Default none.
+   */
   readonly onText?: ((text: string) => void) | undefined;
   /**
    * Waits for the approval of a tool call, for example with `ask`. By default, the request `{ type, toolName, toolCallId, input }` is

@@ -68,7 +68,7 @@ export interface RemoteActorHandle<Actor> {
     method: Name,
     ...rest: CallParameters<Actor, Name, RemoteSendOptions>
   ) => Promise<ResultOf<Actor, Name>>;
-  /** A one-way call, as `{ type: 'deposit', argument: 50 }`. Calls of both kinds are stored in order. */
+  /** Makes a one-way call, such as `{ type: 'deposit', argument: 50 }`. It is stored in order with the calls of `call`. */
   readonly send: (message: MessageTo<Actor>) => void;
   /** The fields of the stored state that the token grants, or null if nobody has called the actor or it has ended. */
   readonly state: () => Promise<StateOfActor<Actor> | null>;

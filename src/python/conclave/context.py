@@ -238,9 +238,10 @@ class Context:
         Whether the work should stop. Check it in a plain `def`, which cannot be interrupted; an `async def` gets
         `CancelledError`.
 
-        Inside a step, it is also true after the step's own timeout or cancellation. If a function has read True here,
-        its result is ignored. In a workflow, it becomes True when `Cancelled` is raised, but is False inside the steps
-        of the cleanup.
+        Once a function has seen True here, its result is discarded.
+
+        In a workflow, it becomes True when `Cancelled` is raised, but the steps of the cleanup see False. A step also
+        sees True after its own timeout or cancellation.
         """
         return self._host.is_cancelled
 

@@ -72,7 +72,7 @@ class FakeContext[P, R]:
         failure: Exception | None = None,
     ) -> None:
         """
-        Takes the handler, and what the test supplies in place of a fleet.
+        Pass the handler first. The other arguments supply the values that a fleet would provide.
 
         Args:
             results: Replaces the operations of these names with a value, an exception, or a function. The function gets
