@@ -1,6 +1,10 @@
 /** The blocks of cold rows: their merging, their index, their share of the stream, and the scan of many. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { spaceFinding } from '../../src/cli/doctor/check-values.ts';
+import { charts } from '../../actors/table.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import { Directory } from '../../src/runtime/archive/directory.ts';
+import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
 import { times } from '../simulation/support/request-fleet.ts';
@@ -43,6 +47,21 @@ test('small and half-dead blocks are merged, and their tasks keep their states a
   expect(await Promise.all(actors.map(async (actor) => (await actor.state()).balance))).toEqual(
     times(8).map((number) => number + (number < 5 ? 10 : 0) + (number % 2)),
   );
+});
+
+test('a directory stops waiting for the blocks that are merged while it loads', async () => {
+  const stage = await coldFleet({ settings: often });
+  await accounts(stage, 7);
+  const replica = { state: copyOf(stage.state) };
+  const [directory, known] = [new Directory(replica), stage.entries.length];
+  expect(directory.missing.size).toBe(7);
+  await stage.coldAccount('last');
+  await stage.pass(3 * SECOND);
+  for (const entry of stage.entries.slice(known)) {
+    applyEntry(replica.state, entry, replica.state.sequence + 1, charts);
+    for (const event of entry.events) directory.observe(event);
+  }
+  expect([coldBlocks(replica.state).length, directory.missing.size]).toEqual([1, 0]);
 });
 
 test('a task that is recalled while its block is merged is live only once', async () => {

@@ -9,23 +9,14 @@ const parent = defineWorkflow('parent').handle((_, { call }) =>
 
 async function lossyFleet() {
   const stage = await coldFleet({ machines: [account.handle(), inbox, parent], settings: snapshots });
-  const { state, shelf, checks, ask, pass } = stage;
+  const { state, shelf, checks } = stage;
   checks.isDamaged = true;
-  let scans = 0;
-  const acceptLoss = async (more = {}) => {
-    const body = { lostValues: true, scan: `scan-${(scans += 1)}`.padEnd(16, '0'), ...more };
-    for (;;) {
-      const reply = await ask('api.remove', body);
-      if (reply.scanning === undefined) return reply;
-      await pass(250);
-    }
-  };
   const damage = (type) => {
     for (const block of state.blocks.values())
       if (block.type === type)
         shelf.contents.messages.set(block.record.sequence, new Uint8Array(block.record.length));
   };
-  return { ...stage, acceptLoss, damage };
+  return { ...stage, damage };
 }
 
 const codeOf = (promise) => promise.catch(({ code }) => code);

@@ -35,6 +35,8 @@ export interface Block {
   readonly dueAt?: number;
   /** Only of cold rows with a `version`: the highest. */
   readonly version?: number;
+  /** Only of cold rows with `segments`: the length of those. */
+  readonly logBytes?: number;
 }
 
 /** A record with the summaries of many blocks, from which directories load. Replaced, never changed in place. */
@@ -56,6 +58,9 @@ export interface ArchiveMove {
   readonly to: number;
 }
 
+/** So many bytes of the logs of cold rows were copied from one pack to another. */
+export type LogMove = readonly [from: number, to: number, length: number];
+
 /** A run that is in memory again. It waits among the ended runs as if it had ended `at` this ledger time. */
 interface RecalledRun {
   readonly id: TaskId;
@@ -72,13 +77,14 @@ export interface ArchiveEvents {
   /**
    * The tasks with these `ids`, or these `keys`, leave the state. They are the block's live rows, in their order.
    * Or it has so many `moved` rows, which the same entry has dropped from other blocks. Cold rows are never dropped, so they leave
-   * the blocks in `from` with this event.
+   * the blocks in `from` with this event. With `logs`, they refer to copies of their logs.
    */
   'archive.written': StoredBlock & {
     readonly ids: readonly TaskId[];
     readonly keys: readonly string[];
     readonly moved?: number;
     readonly from?: readonly { readonly id: number; readonly rows: readonly number[] }[];
+    readonly logs?: readonly LogMove[];
   };
   /** Row number `index` of the block is dead, and its record is in the state again. */
   'archive.recalled': { readonly block: number; readonly index: number; readonly row: ArchiveRow };
@@ -131,6 +137,7 @@ const blockRow = rowOf<Block>('a block', {
   isReduced: column.added(),
   dueAt: column.added(),
   version: column.added(),
+  logBytes: column.added(),
 });
 
 const indexRow = rowOf<IndexRecord>('an index record', {

@@ -1,8 +1,10 @@
 /** Makes the descriptors of blocks, and keeps their table and its totals. Nothing here reads the stream. */
 import { assert, present } from '../../lib/assert.ts';
+import { sumOf } from '../../lib/sum.ts';
 import type { FleetState } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 import { refer } from '../values/apply-values.ts';
+import { streamBytesOf } from '../values/segments.ts';
 import type { Block } from './archive-model.ts';
 import { leaveIndexRecord } from './index-records.ts';
 import type { ArchiveRow } from './rows.ts';
@@ -18,6 +20,7 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
   const kept = live.flatMap(({ keptUntil }) => keptUntil ?? []);
   const onceEnds = live.flatMap((row) => (row.kind === 'run' && row.isOnce === true ? row.endedAt : []));
   const versions = live.flatMap((row) => (row.kind === 'cold' ? (row.version ?? []) : []));
+  const logBytes = sumOf(live, (row) => (row.kind === 'cold' ? streamBytesOf(row) : 0));
   return {
     id,
     kind,
@@ -35,6 +38,7 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
     ...(live.every((row) => row.kind === 'run' && row.isReduced === true) && { isReduced: true }),
     ...dueTimeAmong(live),
     ...(versions.length > 0 && { version: Math.max(...versions) }),
+    ...(logBytes > 0 && { logBytes }),
   };
 }
 

@@ -18,6 +18,8 @@ export interface ColdRowsEvents {
   'archive.postponed': { readonly block: number; readonly dueAt?: number };
   /** An operator has given up this lost block without knowing its tasks. As many lost chains as it has live rows are no longer cold. */
   'archive.forgotten': { readonly block: number; readonly chains: readonly number[] };
+  /** The rows lose the parts of their logs that are in these packs. */
+  'logs.evicted': { readonly packs: readonly number[] };
 }
 
 export interface ColdRowsState {
@@ -36,6 +38,7 @@ export const coldRowsModel = defineModel<ColdRowsEvents, ColdRowsState>()({
     'archive.forgotten': internal(
       ({ chains }) => `${counted(chains.length, 'lost cold task')} were forgotten`,
     ),
+    'logs.evicted': internal(() => 'old history and output of cold tasks were evicted'),
   },
   state: {
     coldChains: recordMap({

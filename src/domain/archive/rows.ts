@@ -2,6 +2,7 @@
 import type { StoredAnswer } from '../answers/answers-model.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Remembered } from '../base/request-fields.ts';
+import type { Segment } from '../values/segments.ts';
 import type { NameRecord } from '../workflows/workflows-model.ts';
 
 interface RowFields {
@@ -29,12 +30,14 @@ export interface RunRow extends RowFields {
   readonly isReduced?: true;
 }
 
-/** A suspended task that refers to nothing in the value stream. `fleet/cold-rows.ts` makes and reads it. */
+/** A suspended task that refers to nothing in the value stream but its long logs. `fleet/cold-rows.ts` makes and reads it. */
 export interface ColdRow extends RowFields {
   readonly kind: 'cold';
   readonly id: TaskId;
   /** The snapshot row of the task. */
   readonly task: readonly unknown[];
+  /** Only if its logs are long: their segments, which `task` lacks. Some may have been evicted: see `values/cold-logs.ts`. */
+  readonly segments?: readonly Segment[];
   /** Ledger time of its first timer or reminder. */
   readonly dueAt?: number;
   /** Only if it has a name: the rest of the name's record. */

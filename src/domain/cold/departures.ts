@@ -58,6 +58,8 @@ export interface WrittenPlan {
 
 export interface PlanLimits {
   readonly isCooling: boolean;
+  /** Its tails move however short they are, because it is about to become a row. */
+  readonly movesTails?: boolean;
   /** Saved values that an active task may keep in memory. */
   readonly activeBytes: number;
   /** Space for the names of stubs in an event. */
@@ -96,7 +98,7 @@ export function isHeavy(task: Task, activeBytes: number): boolean {
 /** Null if there is nothing to move. A large task needs several plans, of which the last makes it cold. */
 export function planDeparture(state: FleetState, task: Task, limits: PlanLimits): Plan | null {
   const isCooling = limits.isCooling && mayGoCold(state, task);
-  const isIdle = isCooling || task.cold !== undefined;
+  const isIdle = isCooling || task.cold !== undefined || limits.movesTails === true;
   const moves = (kind: LogKind): boolean => tailOf(task, kind).bytes >= (isIdle ? 1 : TAIL_BYTES);
   const logs = logKinds.flatMap((kind): LogPlan | [] => {
     if (kind === 'transitions')

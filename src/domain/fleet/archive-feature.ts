@@ -9,14 +9,17 @@ import { recallRun } from './archived-runs.ts';
 import { removeTask } from './remove-task.ts';
 import { archiveKeys, recallKey } from '../archive/archived-keys.ts';
 import { sumOf } from '../../lib/sum.ts';
-import type { ArchiveEvents } from '../archive/archive-model.ts';
+import type { ArchiveEvents, LogMove } from '../archive/archive-model.ts';
 import type { FleetState } from '../base/state.ts';
+import { refer } from '../values/apply-values.ts';
+import { countColdParts } from '../values/cold-logs.ts';
+import { countParts } from '../values/segments.ts';
 import { mayBeColdRow } from './cold-obstacles.ts';
 import { recallColdTask, removeColdTask } from './cold-rows.ts';
 
 export const archiveFeature: Feature<'archive'> = {
   apply: {
-    'archive.written': (state, { block, ids, keys, moved = 0, from = [] }) => {
+    'archive.written': (state, { block, ids, keys, moved = 0, from = [], logs = [] }) => {
       assert(block.id === state.blocksCreated, 'a new block has the wrong id');
       assert(
         block.liveRows === ids.length + keys.length + moved,
@@ -26,6 +29,7 @@ export const archiveFeature: Feature<'archive'> = {
       if (block.kind === 'cold') takeColdRows(state, block.type, moved, from);
       else state.counts.tasksDropped -= moved;
       setBlock(state, block);
+      for (const move of logs) moveLogs(state, move);
       const remove = block.kind === 'cold' ? removeColdTask : removeTask;
       for (const id of ids) remove(state, id);
       archiveKeys(state, block, keys);
@@ -70,6 +74,15 @@ function takeColdRows(
     assert(block.kind === 'cold' && block.type === type, 'a merged block takes rows of another type');
     clearRows(state, block, rows);
   }
+}
+
+function moveLogs(state: FleetState, [from, to, length]: LogMove): void {
+  const [original, copy] = [[{ sequence: from, length }], [{ sequence: to, length }]];
+  refer(state, to);
+  countColdParts(state, original, -1);
+  countParts(state, original, -1);
+  countParts(state, copy, 1);
+  countColdParts(state, copy, 1);
 }
 
 function coolingProblem(state: FleetState, { ids }: ArchiveEvents['archive.written']): string | null {

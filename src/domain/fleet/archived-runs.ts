@@ -30,9 +30,11 @@ export function rowOfRun(state: FleetState, task: Task): RunRow {
   };
 }
 
-/** A new object each time. Its logs are in their tails, so nothing of it needs a read. */
-export function taskOfRow({ task }: TaskRow): Task {
-  return taskIn(task, FORMAT_LATEST);
+/** A new object each time. Only the long logs of a cold task need a read. */
+export function taskOfRow(row: TaskRow): Task {
+  const task = taskIn(row.task, FORMAT_LATEST);
+  if (row.kind === 'cold' && (row.segments?.length ?? 0) > 0) task.segments = row.segments;
+  return task;
 }
 
 /** Adds the run to the state, with the records of its name and its chain. */

@@ -12,6 +12,7 @@ import { keyRecipientOf } from '../keys/key-recipients.ts';
 import { backlogAt } from '../tasks/backlogs.ts';
 import { mayTryEarly } from '../tasks/early-tries.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
+import { isKeptForRows, keptLogsOf } from '../values/cold-logs.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { largeValuesOf } from '../values/task-values.ts';
 import { refusedMessagesOf } from '../workflows/kept-messages.ts';
@@ -91,12 +92,13 @@ function mayHaveRefusedMessages(state: FleetState, task: Task): boolean {
     : state.counts.tasksByType.has(refusedMessageTypeOf(task.spec.type));
 }
 
-/** No row refers to a place in the value stream. */
+/** A row refers to no large value, and to nothing that is lost or evicted. */
 function isUnfit(state: FleetState, task: Task): boolean {
   const reminders = state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages ?? [];
   return (
     largeValuesOf(task).length > 0 ||
     largeValuesNeededBy(reminders.flatMap(valuesOfMessage)).length > 0 ||
-    task.segments?.some(({ parts }) => parts.length === 0) === true
+    task.segments?.some(({ parts }) => parts.length === 0) === true ||
+    keptLogsOf(task).some(({ parts }) => !parts.every((part) => isKeptForRows(state, part)))
   );
 }

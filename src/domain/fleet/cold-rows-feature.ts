@@ -1,9 +1,10 @@
-/** The timers of blocks of cold rows, and the invariants of cold tasks. */
+/** The timers, losses and evictions of cold rows, and the invariants of cold tasks. */
 import { sumOf } from '../../lib/sum.ts';
 import { blockOf, setBlock } from '../archive/blocks.ts';
 import { coldChainsOf, isCold } from '../base/cold-tasks.ts';
 import type { Feature } from '../base/feature.ts';
 import { given } from '../base/fields.ts';
+import { evictColdLogs } from '../values/cold-logs.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 import { applyForgotten } from './lost-rows.ts';
 
@@ -14,6 +15,9 @@ export const coldRowsFeature: Feature<'coldRows'> = {
       setBlock(state, { ...block, ...given({ dueAt }) });
     },
     'archive.forgotten': applyForgotten,
+    'logs.evicted': (state, { packs }) => {
+      for (const sequence of packs) evictColdLogs(state, sequence);
+    },
   },
   checkState: (state, check) => {
     const { coldTasks, coldTypes, tasks } = state;

@@ -13,7 +13,8 @@ import { addKeyRecipient, removeKeyRecipient } from '../keys/key-recipients.ts';
 import { delayedBytes, type DelayedMessage } from '../messages/messages-model.ts';
 import { ownExpiryOf } from '../tasks/expiry.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
-import { releaseSegments } from '../values/segments.ts';
+import { countColdParts, keptLogsOf, recallLogs } from '../values/cold-logs.ts';
+import { countParts, type Segment } from '../values/segments.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
 import { taskOfRow } from './archived-runs.ts';
 import { taskRow } from './task-rows.ts';
@@ -28,8 +29,10 @@ export const LOST_ROW: TaskError = {
   code: 'LEDGER_BROKEN',
 };
 
-/** The row of a task that has segments refers to them, and so can only be compared with another. */
-export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
+/**
+ * `task` must have been read back, apart from the `segments` of its logs. Otherwise the row can only be compared with another.
+ */
+export function rowOfColdTask(state: FleetState, task: Task, segments: readonly Segment[] = []): ColdRow {
   const { id, type, options: { name } = {} } = task.spec;
   const { burstAt = 0, wasUsed } = nameRecordOf(state, task.spec) ?? {};
   const [dueAt, first] = [dueTimeOf(state, task), firstIdOf(state, id)];
@@ -42,6 +45,7 @@ export function rowOfColdTask(state: FleetState, task: Task): ColdRow {
     endedAt: currentAttempt(task)?.endedAt ?? task.submittedAt,
     task: taskRow(task),
     ...given({
+      segments: segments.length > 0 ? segments : undefined,
       dueAt: dueAt === Infinity ? undefined : dueAt,
       named: name === undefined ? undefined : { name, burstAt, ...given({ wasUsed }) },
       parent: task.spec.parent?.id,
@@ -85,7 +89,10 @@ export function removeColdTask(state: FleetState, id: TaskId): void {
   if (name !== undefined && name.series === undefined) names.delete(name.key);
   removeKeyRecipient(state, id);
   addToCensus(state, task);
-  releaseSegments(state, task);
+  const kept = keptLogsOf(task);
+  for (const segment of task.segments ?? [])
+    if (kept.includes(segment)) countColdParts(state, segment.parts, 1);
+    else countParts(state, segment.parts, -1);
   tasks.delete(id);
   setColdChain(state, chainOf(id), true);
 }
@@ -98,6 +105,10 @@ export function recallColdTask(state: FleetState, row: ColdRow): void {
   assert(coldParentOf(state, row) === undefined, 'a task is recalled before its parent');
   setColdChain(state, chainOf(id), false);
   const task = taskOfRow(row);
+  if (row.segments !== undefined) {
+    const intact = recallLogs(state, row.segments);
+    task.segments = intact.length > 0 ? intact : undefined;
+  }
   tasks.set(id, task);
   removeFromCensus(state, task);
   bytes.kept += taskBytes(task);

@@ -6,6 +6,7 @@ import { addGrowth } from '../base/ended-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
 import { largeValueNeededBy, type NoValue, type Reference, type StoredValue } from '../base/stored-value.ts';
+import { evictColdLogs } from './cold-logs.ts';
 import { countParts } from './segments.ts';
 
 export function lengthOf(records: readonly Reference[]): number {
@@ -52,6 +53,7 @@ export function lacksAny(
 
 export function applyLoss(state: FleetState, { kept }: ValueEvents['values.lost']): void {
   for (const value of state.values.values()) if (lacksAny(kept, value.records)) setRecords(state, value, []);
+  for (const pack of state.packs.values()) if (lacksAny(kept, [pack])) evictColdLogs(state, pack.sequence);
   if (lacksAny(kept, [...state.packs.values()]))
     for (const task of state.tasks.values())
       if (task.segments?.some(({ parts }) => lacksAny(kept, parts)) === true)
@@ -75,6 +77,7 @@ export function applyGivenUp(state: FleetState, { needs }: ValueEvents['values.g
   for (const need of needs) {
     const { sequence, offset } = need.part;
     if ('value' in need) setRecords(state, present(state.values.get(need.value), 'value ', need.value), []);
+    else if ('pack' in need) evictColdLogs(state, need.pack);
     else
       loseSegments(state, need.task, (parts) =>
         parts.some((each) => each.sequence === sequence && each.offset === offset),

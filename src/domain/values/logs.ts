@@ -6,7 +6,7 @@ import { logBytes } from '../base/bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { segmentsOf, type LogKind, type Tail } from './segments.ts';
+import { segmentsOf, type LogKind, type Segment, type Tail } from './segments.ts';
 
 interface LogLimits {
   /** Above these, a tail loses its oldest items. It gets there only while the value stream cannot be used. */
@@ -26,6 +26,10 @@ export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
 };
 
 export const logKinds = Object.keys(logLimits) as LogKind[];
+
+export function isLog({ kind }: Pick<Segment, 'kind'>): boolean {
+  return kind in logLimits;
+}
 
 const emptyTail: Tail = { first: 0, items: [], bytes: 0 };
 

@@ -2,12 +2,12 @@
 import type { FleetState, Task } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 import { largeValuesOf } from './task-values.ts';
-import { logKinds } from './logs.ts';
+import { isLog } from './logs.ts';
 import type { Need } from './values-model.ts';
 
 /** What an attempt of the task may have to read: its large values, and every segment but those of its logs. */
 export function partsToRun({ values }: Pick<FleetState, 'values'>, task: Task): Reference[] {
-  const segments = task.segments?.filter(({ kind }) => !logKinds.some((log) => log === kind)) ?? [];
+  const segments = task.segments?.filter((each) => !isLog(each)) ?? [];
   return [
     ...segments.flatMap(({ parts }) => parts),
     ...largeValuesOf(task).flatMap(({ hash }) => values.get(hash)?.records ?? []),
@@ -18,11 +18,16 @@ export function needsOfSegments({ spec, segments = [] }: Task): Need[] {
   return segments.flatMap(({ parts }) => parts.map((part) => ({ part, task: spec.id })));
 }
 
-/** The records that are whole messages: those of large values, and blocks. Nothing needs an index record, since it can be rebuilt. */
-export function needsOfRecords({ values, blocks }: FleetState): Need[] {
+/** All but the segments of tasks in memory. Nothing needs an index record, since it can be rebuilt. */
+export function needsOfRecords({ values, blocks, packs }: FleetState): Need[] {
   return [
     ...[...values.values()].flatMap(({ hash, records }) => records.map((part) => ({ part, value: hash }))),
     ...Array.from(blocks.values(), ({ id, record }) => ({ part: record, block: id })),
+    ...packs
+      .values()
+      .flatMap(({ sequence, coldBytes: length }) =>
+        length === undefined ? [] : [{ part: { sequence, offset: 0, length, hash: '' }, pack: sequence }],
+      ),
   ];
 }
 
@@ -36,7 +41,8 @@ export function isSamePart(one: Reference, other: Reference): boolean {
 }
 
 /** False once the bytes have been copied elsewhere, replaced, dropped or given up. */
-export function isStillNeeded({ values, tasks, blocks }: FleetState, need: Need): boolean {
+export function isStillNeeded({ values, tasks, blocks, packs }: FleetState, need: Need): boolean {
+  if ('pack' in need) return packs.get(need.pack)?.coldBytes !== undefined;
   if ('block' in need) {
     const block = blocks.get(need.block);
     return block !== undefined && isSamePart(block.record, need.part);
@@ -48,9 +54,10 @@ export function isStillNeeded({ values, tasks, blocks }: FleetState, need: Need)
   return parts?.some((part) => isSamePart(part, need.part)) === true;
 }
 
-/** The hash of the value, the id of the task, or the name of the block. */
+/** The hash of the value, the id of the task, or the name of the block or pack. */
 export function ownerOf(need: Need): string {
   if ('block' in need) return `archive block ${need.block}`;
+  if ('pack' in need) return `the logs of cold tasks in message ${need.pack}`;
   return 'value' in need ? need.value : need.task;
 }
 

@@ -22,6 +22,10 @@ export interface Pack {
   /** The length of the parts that were ever referred to, and of those that still are. */
   readonly bytes: number;
   readonly liveBytes: number;
+  /** The part of `liveBytes` that the logs of cold rows have, if any (`cold-logs.ts`). */
+  readonly coldBytes?: number;
+  /** The rows have lost what they had in it, and no other may refer to it. */
+  readonly isEvicted?: true;
 }
 
 /** From ledger time `at` on, nothing refers to a message at or below `upTo`. */
@@ -57,11 +61,15 @@ export interface SequenceRange {
   readonly last: number;
 }
 
-/** A record of the large value with this hash, a part of one of this task's segments, or this block of the archive. */
+/**
+ * A record of the large value with this hash, a part of one of this task's segments, this block of the archive, or the logs that cold rows
+ * have in this pack. Only the rows have the digests of those, so that `part` has none.
+ */
 export type Need = { readonly part: Reference } & (
   | { readonly value: string }
   | { readonly task: TaskId }
   | { readonly block: number }
+  | { readonly pack: number }
 );
 
 export interface ValueEvents {
@@ -140,7 +148,13 @@ export const valuesModel = defineModel<ValueEvents, ValueState>()({
     }),
     packs: recordMap({
       keyOf: ({ sequence }: Pack) => sequence,
-      row: rowOf<Pack>('a pack', { sequence: column.count, bytes: column.count, liveBytes: column.count }),
+      row: rowOf<Pack>('a pack', {
+        sequence: column.count,
+        bytes: column.count,
+        liveBytes: column.count,
+        coldBytes: column.added(),
+        isEvicted: column.added(),
+      }),
       copy: 'shared',
     }),
     liveValueBytes: counter,

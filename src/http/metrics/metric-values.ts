@@ -160,7 +160,8 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     backlogs.reduce((sum, { messages }) => sum + messages.length, 0),
   );
   fleet.setOne('conclave_large_values', readReplica.state.values.size);
-  const segmentBytes = sumOf(readReplica.state.packs.values(), ({ liveBytes }) => liveBytes);
+  const segmentBytes =
+    readReplica.state.coldBytes + sumOf(readReplica.state.packs.values(), ({ liveBytes }) => liveBytes);
   fleet.setOne(
     'conclave_large_value_bytes',
     readReplica.state.liveValueBytes - readReplica.state.archiveBytes - segmentBytes,

@@ -96,9 +96,10 @@ export class Directory {
 
   /** Call after the event, or its whole entry, has been applied. */
   observe(event: LedgerEvent): void {
-    if (event.type === 'archive.written' || event.type === 'archive.rewritten')
+    if (event.type === 'archive.written' || event.type === 'archive.rewritten') {
       this.add([event.block.id, event.block.record.hash, summaryBytes(event.summary)]);
-    else if (event.type === 'archive.dropped') for (const { id } of event.blocks) this.#forgetIfGone(id);
+      if ('from' in event) for (const { id } of event.from ?? []) this.#forgetIfGone(id);
+    } else if (event.type === 'archive.dropped') for (const { id } of event.blocks) this.#forgetIfGone(id);
     else if (event.type === 'archive.recalled' || event.type === 'archive.forgotten')
       this.#forgetIfGone(event.block);
   }

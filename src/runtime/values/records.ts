@@ -18,11 +18,13 @@ export type Flaw = 'is missing' | 'does not match its digest';
 /** Tasks that a search looks at between two pauses. Each may have to be decompressed. */
 const TASKS_AT_ONCE = 1_000;
 
-/** The bytes that a reference names, if they match its digest. `message` is null if the broker did not return it. */
+/** The bytes that a reference names, if they match its digest or it has none. `message` is null if the broker did not return it. */
 export function partIn(message: Uint8Array | null, { offset, length, hash }: Reference): Uint8Array | Flaw {
   if (message === null) return 'is missing';
   const data = message.subarray(offset, offset + length);
-  return digestOf(data) === hash ? data : 'does not match its digest';
+  return (hash === '' ? data.length === length : digestOf(data) === hash)
+    ? data
+    : 'does not match its digest';
 }
 
 /** Searches all tasks for the parts that they have in these packs. The state may change during a pause. */
@@ -93,7 +95,7 @@ function* unreadableMessages(
     const failed = needs.filter(({ part }) => typeof partIn(message, part) === 'string');
     const tasks = holdersOf(state, failed);
     const flaw = message === null ? 'missing' : 'damaged';
-    const noun = failed.some((need) => 'block' in need) ? '' : 'task ';
+    const noun = failed.some((need) => 'block' in need || 'pack' in need) ? '' : 'task ';
     const who = tasks.length === 1 ? `${noun}${tasks.join()} needs` : `tasks ${namesAndRest(tasks)} need`;
     if (tasks.length > 0)
       problems.set(sequence, `message ${sequence} of the value stream, which ${who}, is ${flaw}`);

@@ -5,6 +5,7 @@ import { defineActor, defineWorkflow } from '../../../src/index.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { valueFleet } from '../../simulation/support/value-fleet.ts';
 import { eagerlyCold } from './eager.ts';
+import { miscountedPacks } from './stored-bytes.ts';
 
 export const HOUR = 3_600_000;
 /** Settings for `restartUnread`. */
@@ -37,7 +38,10 @@ export async function coldFleet({ mode = eagerlyCold, settings = {}, machines, .
     ...options,
   });
   onTestFinished(() => expect(errors).toEqual([]));
-  const { fleet, state, pass } = stage;
+  const { fleet, state, pass, ask } = stage;
+  onTestFinished(() => {
+    if (!stage.checks.isDamaged) expect(miscountedPacks(state, stage.shelf)).toEqual([]);
+  });
   /** Passes time until these tasks are rows. */
   const cooled = async (...ids) => {
     const inMemory = () => ids.filter((id) => !isCold(state, id));
@@ -65,6 +69,15 @@ export async function coldFleet({ mode = eagerlyCold, settings = {}, machines, .
     stage.ledger.failReads(['values']);
     await restart();
   };
+  let scans = 0;
+  const acceptLoss = async (more = {}) => {
+    const body = { lostValues: true, scan: `scan-${(scans += 1)}`.padEnd(16, '0'), ...more };
+    for (;;) {
+      const reply = await ask('api.remove', body);
+      if (reply.scanning === undefined) return reply;
+      await pass(250);
+    }
+  };
   const recalls = () => stage.events('archive.recalled').filter(({ row }) => row.kind === 'cold');
-  return { ...stage, errors, cooled, coldAccount, restart, restartUnread, recalls };
+  return { ...stage, errors, cooled, coldAccount, restart, restartUnread, recalls, acceptLoss };
 }

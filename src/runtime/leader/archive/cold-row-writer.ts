@@ -6,7 +6,7 @@ import { attempt, type Coroutine } from '../../../coroutine.ts';
 import { coolsEagerly, makesColdRows, SHORT_STAY_MS } from '../../../domain/archive/mode.ts';
 import { taskRecalledBy } from '../../../domain/archive/moved-tasks.ts';
 import type { ColdRow } from '../../../domain/archive/rows.ts';
-import { taskBytes } from '../../../domain/base/bytes.ts';
+import { logBytes, taskBytes } from '../../../domain/base/bytes.ts';
 import { taskOf, type LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type Task } from '../../../domain/base/state.ts';
@@ -16,6 +16,10 @@ import { mayBeColdRow } from '../../../domain/fleet/cold-obstacles.ts';
 import { dueTimeOf, rowOfColdTask } from '../../../domain/fleet/cold-rows.ts';
 import { idOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { remindersKeyOf } from '../../../domain/tasks/reminders.ts';
+import { planDeparture, type Plan } from '../../../domain/cold/departures.ts';
+import { keptLogsOf } from '../../../domain/values/cold-logs.ts';
+import { isLog } from '../../../domain/values/logs.ts';
+import { writePlans } from '../values/write-plans.ts';
 import { streamBytesOf } from '../../../domain/values/segments.ts';
 import { ColdReader } from '../../values/cold-reader.ts';
 import type { ArchiveStore } from '../values/archive-store.ts';
@@ -29,10 +33,12 @@ import { isListable } from '../../../domain/census/listings.ts';
 
 /**
  * A recall writes the whole row to the ledger, and the next move rewrites it. Segments cost less for a larger task, unless it is rarely
- * woken.
+ * woken. Its logs do not count.
  */
 const TASK_BYTES_MAX = 8_192;
 const LONG_IDLE = { ms: HOUR_MS, taskBytesMax: 28_672 };
+/** Longer tails go to segments first. A call then writes little of a history, and a full stream can evict most of it. */
+const TAILS_BYTES_MAX = 2_048;
 /** Fewer rows would leave their block mostly empty. */
 const BATCH_MIN = 64;
 /** The tasks that one conversion examines and moves. The pause after it leaves the leader time for requests. */
@@ -106,12 +112,20 @@ export class ColdRowWriter {
   /** Writes the rows of tasks that it has accepted, and then records those that are still current. Throws `Abandoned`. */
   *move(ids: readonly TaskId[]): Coroutine<void> {
     const { state } = this.#leader;
-    const tasks = [...new Set(ids)].flatMap((id) => state.tasks.peek(id) ?? []).filter(isListable);
+    const current = (some: readonly TaskId[]): Task[] =>
+      some.flatMap((id) => state.tasks.peek(id) ?? []).filter(isListable);
+    let tasks = current([...new Set(ids)]);
+    if (tasks.some(hasLongTails)) {
+      yield* writePlans(this.#keeper, this.#plansOfTails(tasks.filter(hasLongTails)));
+      tasks = current(tasks.map(({ spec }) => spec.id)).filter((task) => !hasLongTails(task));
+    }
     const before = tasks.map((task) => rowOfColdTask(state, task));
-    const wholeTasks = yield* readWhole(this.#cold, tasks);
+    const logs = tasks.map(keptLogsOf);
+    const wholeTasks = yield* readWhole(this.#cold, tasks, (task) => keptLogsOf(task).length === 0);
     const leaving = before.flatMap((stored, i): Leaving[] => {
       const whole = wholeTasks[i];
-      const row = typeof whole === 'object' && whole !== tasks[i] ? rowOfColdTask(state, whole) : stored;
+      const row =
+        typeof whole === 'object' && whole !== tasks[i] ? rowOfColdTask(state, whole, logs[i]) : stored;
       // The errors of old attempts show only in the whole task.
       if (typeof whole === 'object' && isListable(whole) && this.#archive.fits(row))
         return [{ row, isCurrent: () => this.#isCurrent(stored) }];
@@ -129,6 +143,16 @@ export class ColdRowWriter {
     }
   }
 
+  *#plansOfTails(tasks: readonly Task[]): Generator<[Task, Plan]> {
+    const limits = { isCooling: false, movesTails: true, activeBytes: Infinity, namesBytes: 0 };
+    for (const { spec } of tasks) {
+      const { state } = this.#leader;
+      const task = state.tasks.peek(spec.id);
+      const plan = task && planDeparture(state, task, limits);
+      if (task && plan) yield [task, plan];
+    }
+  }
+
   get #isOn(): boolean {
     return makesColdRows(this.#leader.state, this.#leader.options.settings);
   }
@@ -143,7 +167,11 @@ export class ColdRowWriter {
     const reminderBytes = state.backlogs.get(remindersKeyOf(state, id))?.bytes ?? 0;
     const idleMs = options.ledgerNow() - (currentAttempt(task)?.endedAt ?? Infinity);
     const bytesMax = idleMs >= LONG_IDLE.ms ? LONG_IDLE.taskBytesMax : TASK_BYTES_MAX;
-    return taskBytes(task) + streamBytesOf(task) + reminderBytes <= bytesMax ? task : undefined;
+    const logs = task.segments?.filter(isLog) ?? [];
+    // Damage is reported, and can be given up, only for a task in memory.
+    if (logs.some(({ parts }) => parts.some((part) => this.#keeper.damage.has(part)))) return undefined;
+    const bytes = taskBytes(task) - logBytes(task) + streamBytesOf(task) - streamBytesOf({ segments: logs });
+    return bytes + reminderBytes <= bytesMax ? task : undefined;
   }
 
   /** The effects of the task's latest change follow its commit, and need the task. */
@@ -186,4 +214,8 @@ export class ColdRowWriter {
       (stored instanceof CompressedTask || stored.cold !== undefined || this.#isEager)
     );
   }
+}
+
+function hasLongTails(task: Task): boolean {
+  return logBytes(task) > TAILS_BYTES_MAX;
 }

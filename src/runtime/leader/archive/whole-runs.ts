@@ -1,4 +1,4 @@
-/** Reads the segments of ended runs back, so that their rows refer to nothing in the value stream. */
+/** Reads the segments of tasks back, for their rows. */
 import { answerTo, type Coroutine } from '../../../coroutine.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -10,12 +10,16 @@ import type { ColdOutcome, ColdReader } from '../../values/cold-reader.ts';
 /** `unfit`: one of its logs has a hole, which a tail cannot have. `unreadable`: a segment cannot be read now. */
 export type WholeRun = Task | 'unfit' | 'unreadable';
 
-/** The copies are good only for making rows: their byte totals are not brought up to date. */
-export function* readWhole(cold: ColdReader, tasks: readonly Task[]): Coroutine<WholeRun[]> {
+/** The copies are good only for making rows: their byte totals are not brought up to date. They have no segments in any case. */
+export function* readWhole(
+  cold: ColdReader,
+  tasks: readonly Task[],
+  readsLogs: (task: Task) => boolean = () => true,
+): Coroutine<WholeRun[]> {
   if (tasks.every(({ segments }) => segments === undefined)) return [...tasks];
   const readOne = (task: Task): WholeRun => {
     try {
-      return task.segments === undefined ? task : withoutSegments(cold, task);
+      return task.segments === undefined ? task : withoutSegments(cold, task, readsLogs(task));
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;
       return 'unreadable';
@@ -27,7 +31,7 @@ export function* readWhole(cold: ColdReader, tasks: readonly Task[]): Coroutine<
   return 'value' in outcome ? outcome.value : tasks.map(() => 'unreadable');
 }
 
-function withoutSegments(cold: ColdReader, task: Task): Task | 'unfit' {
+function withoutSegments(cold: ColdReader, task: Task, readsLogs: boolean): Task | 'unfit' {
   const whole = cold.whole(task);
   const { segments: _, ...copy } = whole;
   if (whole.durable !== undefined) {
@@ -36,7 +40,7 @@ function withoutSegments(cold: ColdReader, task: Task): Task | 'unfit' {
     copy.durable = { ...whole.durable, saved };
   }
   let hasHole = false;
-  for (const kind of logKinds) {
+  for (const kind of readsLogs ? logKinds : []) {
     if (task.logs?.[kind] === undefined) continue;
     const { first, end } = logRangeOf(task, kind);
     const items = cold.log(task, kind).map(({ text }) => text);

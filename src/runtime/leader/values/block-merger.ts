@@ -3,10 +3,11 @@
  * leave ever more descriptors and dead columns in memory. The collector runs it, so nothing else moves or rewrites a block meanwhile.
  */
 import { attempt, inLanes, type Coroutine } from '../../../coroutine.ts';
-import type { Block } from '../../../domain/archive/archive-model.ts';
+import type { Block, LogMove } from '../../../domain/archive/archive-model.ts';
 import { describeBlock, isLiveRow } from '../../../domain/archive/blocks.ts';
 import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { LiveRow } from '../../archive/reader.ts';
@@ -23,6 +24,11 @@ const SMALL_SOURCES_MIN = 8;
 const LANES = 4;
 /** What a row and its block add to `from`, at most. */
 const MOVED_ROW_BYTES = 24;
+
+/** `logs` says how `row` differs from the one in that place. */
+export interface MergedRow extends LiveRow {
+  readonly logs?: readonly LogMove[];
+}
 
 export class BlockMerger {
   readonly #leader: ValuesLeader;
@@ -90,13 +96,18 @@ export class BlockMerger {
 }
 
 /** A row that was recalled during the write is dead in the new block. Returns false if all are. */
-function decideMerge(context: DecisionContext, { items, record, summary }: WrittenBlock<LiveRow>): boolean {
+export function decideMerge(
+  context: DecisionContext,
+  { items, record, summary }: WrittenBlock<MergedRow>,
+): boolean {
   const { state } = context;
-  context.mayBreak?.(bytesOfWriting(items[0]?.row.type, summary, []) + items.length * MOVED_ROW_BYTES);
+  const movedBytes = items.length * MOVED_ROW_BYTES + valueBytes(logMovesOf(items));
+  context.mayBreak?.(bytesOfWriting(items[0]?.row.type, summary, []) + movedBytes);
   const isLive = ({ block, index }: LiveRow): boolean =>
     isLiveRow(state.blocks.get(block) ?? { live: '' }, index);
   const live = items.filter(isLive);
   if (live.length === 0) return false;
+  const logs = logMovesOf(live);
   context.emit({
     type: 'archive.written',
     block: describeBlock(
@@ -112,6 +123,15 @@ function decideMerge(context: DecisionContext, { items, record, summary }: Writt
       Map.groupBy(live, ({ block }) => block),
       ([id, rows]) => ({ id, rows: rows.map(({ index }) => index) }),
     ),
+    ...(logs.length > 0 && { logs }),
   });
   return true;
+}
+
+/** One for each pair of packs. */
+function logMovesOf(rows: readonly MergedRow[]): LogMove[] {
+  const sums = new Map<string, LogMove>();
+  for (const [from, to, length] of rows.flatMap(({ logs = [] }) => logs))
+    sums.set(`${from} ${to}`, [from, to, length + (sums.get(`${from} ${to}`)?.[2] ?? 0)]);
+  return [...sums.values()];
 }

@@ -32,6 +32,9 @@ import { sumOf } from '../../../lib/sum.ts';
 import type { ArchiveIndexer } from './archive-indexer.ts';
 import { hasDeadRows, type BlockRewriter } from './block-rewriter.ts';
 import type { BlockMerger } from './block-merger.ts';
+import { ownedPartsIn, type ColdLogMover, type OwnedPart } from './cold-log-mover.ts';
+import { isCold } from '../../../domain/base/cold-tasks.ts';
+import { bytesInMemoryOf } from '../../../domain/values/cold-logs.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
 import type { DropNotice } from './drop-notice.ts';
@@ -59,6 +62,7 @@ export interface CollectorParts {
   readonly indexer: ArchiveIndexer;
   readonly rewriter: BlockRewriter;
   readonly merger: BlockMerger;
+  readonly coldLogs: ColdLogMover;
 }
 
 export class Collector {
@@ -183,7 +187,7 @@ export class Collector {
    * pass reads it again. Later messages wait too, since copying them would take space and free none.
    */
   *#copy(sources: Compaction['copies'], writer: RecordWriter, moves: Moves): Coroutine<void> {
-    const keeper = this.#keeper;
+    const [keeper, { state }] = [this.#keeper, this.#leader];
     const packs = new PackWriter(keeper.recordBytes);
     const buffered: { id: TaskId; from: Reference; to: Reference }[] = [];
     try {
@@ -193,23 +197,24 @@ export class Collector {
           continue;
         }
         const { sequence } = source;
+        const message = yield* keeper.neededMessage(sequence);
         if (isPack(source)) {
-          const parts = yield* keeper.readIntact(sequence, (pack) =>
-            this.#partsIn(sequence, tasksInPack(pack)),
-          );
-          for (const { id, part, data } of parts)
+          const cold = yield* this.#parts.coldLogs.partsIn(sequence, message);
+          // A task whose recall has come in between is in both lists.
+          const parts = [...cold.filter(({ id }) => isCold(state, id)), ...this.#partsIn(sequence, message)];
+          const read = parts.map((each) => ({ ...each, data: keeper.intactIn(message, each.part) }));
+          for (const { id, part, data } of read)
             buffered.push({ id, from: part, to: packs.addPart(id, data) });
         } else {
-          for (const { data } of yield* keeper.readIntact(sequence, () => [{ part: source }])) {
-            const to = yield* writer.write(data);
-            moves.records.push({ hash: source.value, index: source.index, from: sequence, to });
-          }
+          const to = yield* writer.write(keeper.intactIn(message, source));
+          moves.records.push({ hash: source.value, index: source.index, from: sequence, to });
         }
       }
     } finally {
       yield* packs.write(writer);
       const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
       for (const { id, from, to } of buffered) moves.parts.push({ id, from: placeOf(from), to: placeOf(to) });
+      yield* this.#parts.coldLogs.move(moves.parts, writer);
     }
   }
 
@@ -233,15 +238,14 @@ export class Collector {
     else yield* this.#parts.indexer.drop(id);
   }
 
-  /** The live parts of a pack. If its list does not account for them all, every task is searched. */
-  #partsIn(sequence: number, listed: readonly TaskId[]): { id: TaskId; part: Reference }[] {
+  /** The parts that tasks in memory have in a pack. If its list does not account for them all, every task is searched. */
+  #partsIn(sequence: number, pack: Uint8Array): OwnedPart[] {
     const { tasks, packs } = this.#leader.state;
-    const partsOf = ({ spec: { id }, segments = [] }: Task): { id: TaskId; part: Reference }[] =>
-      segments
-        .flatMap(({ parts }) => parts)
-        .flatMap((part) => (part.sequence === sequence ? { id, part } : []));
-    const found = listed.flatMap((id) => tasks.get(id) ?? []).flatMap(partsOf);
-    if (sumOf(found, ({ part }) => part.length) === (packs.get(sequence)?.liveBytes ?? 0)) return found;
+    const partsOf = ({ spec, segments }: Task): OwnedPart[] => ownedPartsIn(sequence, spec.id, segments);
+    const found = tasksInPack(pack)
+      .flatMap((id) => tasks.get(id) ?? [])
+      .flatMap(partsOf);
+    if (sumOf(found, ({ part }) => part.length) === bytesInMemoryOf(packs.get(sequence))) return found;
     return Array.from(tasks.values(), partsOf).flat();
   }
 }

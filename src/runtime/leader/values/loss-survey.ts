@@ -5,6 +5,7 @@
  */
 import type { Findings } from '../../../domain/cold/losses.ts';
 import { lacksAny, lowestLive } from '../../../domain/values/apply-values.ts';
+import { bytesInMemoryOf } from '../../../domain/values/cold-logs.ts';
 import { bySequence, needsOfSegments, needsOfRecords } from '../../../domain/values/needs.ts';
 import type { Need } from '../../../domain/values/values-model.ts';
 import { mismatchOf, type StreamFacts } from '../../../domain/values/stream-capacity.ts';
@@ -102,7 +103,7 @@ export class LossSurvey {
   *#scan(found: StreamFacts): Coroutine<Set<number>> {
     const { state } = this.#leader;
     const records = bySequence(needsOfRecords(state));
-    const live = [...records.keys(), ...state.packs.keys()]
+    const live = [...new Set([...records.keys(), ...state.packs.keys()])]
       .filter((sequence) => !lacksAny(found, [{ sequence }]))
       .sort((a, b) => a - b);
     this.progress.total = live.length;
@@ -112,7 +113,8 @@ export class LossSurvey {
       this.progress.read += 1;
       if (message === null) this.#missing.add(sequence);
       else this.#oldestRead = Math.min(this.#oldestRead, sequence);
-      const needs = message === null ? null : (records.get(sequence) ?? this.#listedIn(sequence, message));
+      const listed = message && (state.packs.has(sequence) ? this.#listedIn(sequence, message) : []);
+      const needs = listed && [...listed, ...(records.get(sequence) ?? [])];
       if (needs === null || needs.some(({ part }) => typeof partIn(message, part) === 'string'))
         suspects.add(sequence);
     };
@@ -120,14 +122,14 @@ export class LossSurvey {
     return suspects;
   }
 
-  /** The live parts of a pack, or null if its list of tasks does not account for them all. */
+  /** The parts that tasks in memory have in a pack, or null if its list of tasks does not account for them all. */
   #listedIn(sequence: number, pack: Uint8Array): Need[] | null {
     const { tasks, packs } = this.#leader.state;
     const needs = tasksInPack(pack)
       .flatMap((id) => tasks.peek(id) ?? [])
       .flatMap(needsOfSegments)
       .filter(({ part }) => part.sequence === sequence);
-    return sumOf(needs, ({ part }) => part.length) === (packs.get(sequence)?.liveBytes ?? 0) ? needs : null;
+    return sumOf(needs, ({ part }) => part.length) === bytesInMemoryOf(packs.get(sequence)) ? needs : null;
   }
 
   /** Reads these again, and returns those that still fail. The server must be able to read, both before and after. */

@@ -18,11 +18,11 @@ export interface RecordWriter {
   write(data: Uint8Array): Coroutine<number>;
   /** Stores one record as a whole message. */
   writeRecord(data: Uint8Array): Coroutine<Reference>;
+  /** Whether a loss has been accepted since the lease began, even after its end. */
+  readonly isRevoked: boolean;
 }
 
 export interface Lease extends RecordWriter {
-  /** Whether a loss has been accepted since the lease began, even after its end. */
-  readonly isRevoked: boolean;
   /** Its messages become garbage, unless the state refers to them. */
   end(): void;
 }

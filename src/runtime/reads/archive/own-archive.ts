@@ -3,8 +3,9 @@ import { addressOf, isInMemory } from '../../../domain/archive/addresses.ts';
 import type { TaskRow } from '../../../domain/archive/rows.ts';
 import { problem } from '../../../domain/base/errors.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
+import { intactLogs } from '../../../domain/values/cold-logs.ts';
 import { inLanes, type Coroutine } from '../../../coroutine.ts';
-import { archiveUnavailable, type ArchiveReader } from '../../archive/reader.ts';
+import { archiveUnavailable, type ArchiveReader, type LiveRow } from '../../archive/reader.ts';
 import type { RunFinding, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
 
 /** Lookups of one query, and of all queries together, that may be reading. */
@@ -17,6 +18,11 @@ export function ownArchive(
   reader: Pick<ArchiveReader, 'peek' | 'find'>,
 ): RunArchive {
   let reading = 0;
+  // Only the leader's state is certain to know each pack that a row refers to.
+  const shown = ({ row }: LiveRow): TaskRow =>
+    row.kind === 'cold' && row.segments !== undefined
+      ? { ...row, segments: intactLogs(state(), row.segments) }
+      : (row as TaskRow);
   // Each lookup has a read of its own, so that an unreadable block fails only the lookups that lead to it.
   function* findOne(lookup: RunLookup): Coroutine<RunFinding> {
     if (reading >= READING_MAX) return tooMany;
@@ -26,12 +32,13 @@ export function ownArchive(
     reading -= 1;
     if (isInMemory(state(), lookup)) return 'inMemory';
     if (found.kind === 'unavailable') return archiveUnavailable(found);
-    return (found.rows.get(address)?.row as TaskRow | undefined) ?? 'absent';
+    const live = found.rows.get(address);
+    return live === undefined ? 'absent' : shown(live);
   }
   return {
     peek(lookup) {
       const found = reader.peek(addressOf(lookup));
-      return typeof found === 'string' ? found : (found.row as TaskRow);
+      return typeof found === 'string' ? found : shown(found);
     },
     *find(lookups) {
       const findings: RunFinding[] = [];

@@ -15,6 +15,7 @@ import { LARGEST_TASKS, STORAGE_TYPES_MAX, type StorageView } from '../../../wir
 import { EXAMINED_AT_ONCE } from '../indexes/run-details.ts';
 import type { QueriesSource } from '../queries-source.ts';
 import { noBytes, totalOf, usageOf, type BytesByKind, type TaskUsage } from './task-usage.ts';
+import type { Block } from '../../../domain/archive/archive-model.ts';
 import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 
 type Sizes = StorageView['other'];
@@ -125,14 +126,19 @@ class Pass {
     return this.#next === this.#tasks.length;
   }
 
-  /** A row is deflated with its neighbours, so its parts have no sizes of their own. Each block also stands for its share of the index. */
+  /** A row is deflated with its neighbours, so its parts have no sizes of their own. Each block also stands for its share of the index and the logs. */
   addColdRows(): void {
     const blocks = blocksOfKind(this.#state, 'cold').toArray();
     const scale = this.#state.coldBytes / sumOf(blocks, ({ record }) => record.length);
-    for (const { type, liveRows, record } of blocks) {
+    const logsOf = ({ logBytes = 0, liveRows, rows }: Block): number => (logBytes * liveRows) / rows;
+    const logScale =
+      sumOf(this.#state.packs.values(), ({ coldBytes = 0 }) => coldBytes) / (sumOf(blocks, logsOf) || 1);
+    for (const block of blocks) {
+      const { type, liveRows, record } = block;
       const sum = this.types.getOrInsertComputed(type, () => new Sum());
       sum.count += liveRows;
       sum.stream.record += scale * record.length;
+      sum.stream.history += logScale * logsOf(block);
     }
   }
 
