@@ -33,6 +33,12 @@ test('a message to a cold child recalls its ancestors first, and its result reac
   expect(recalls().map(({ row }) => row.id)).toEqual(ids);
 });
 
+test('an explanation follows cold children to the one that waits, and recalls none', async () => {
+  const { fleet, root, ids, recalls } = await family();
+  expect((await fleet.explain(root.id)).blockers.map(({ id }) => id)).toEqual(ids.slice(1));
+  expect(recalls()).toEqual([]);
+});
+
 test('a parent stays in memory while one of its children does', async () => {
   const { fleet, state, pass, root, ids } = await family();
   await fleet.pause('type:level');

@@ -219,6 +219,30 @@ test('a past state shows a cold task as it was, from its next recall or its pres
   expect(attempts).toEqual([1, 2]);
 });
 
+test('a list of a past state has its cold tasks as they were, also after their blocks are gone', async () => {
+  const { fleet, state, shelf, entries, pass, coldAccount, cooled } = await coldFleet();
+  const [called, ended] = [
+    await coldAccount('called'),
+    await coldAccount('ended'),
+    await coldAccount('left'),
+  ];
+  const [at, listed] = [state.sequence, await fleet.tasks({ type: 'account' })];
+  const [{ record }] = state.blocks.values();
+  const message = async (_, sequence) => shelf.contents.messages.get(sequence) ?? null;
+  const listInPast = async () => {
+    const past = new Past({ source: { ...paperLedger(entries), message }, fleet: 'default' });
+    const { tasks, total, unlisted } = (await past.look({ at }, 'tasks', { type: 'account' })).answer;
+    return [tasks.map(({ name, status, attempts }) => [name, status, attempts.length]), total, unlisted];
+  };
+  const expected = [listed.tasks.map(({ name }) => [name, 'suspended', 1]), 3, undefined];
+  await called.actor.call('deposit');
+  await fleet.cancel(ended.id, { force: true });
+  await cooled(called.id, (await coldAccount('later')).id);
+  expect(await listInPast()).toEqual(expected);
+  while (shelf.contents.messages.has(record.sequence)) await pass(5_000);
+  expect(await listInPast()).toEqual(expected);
+});
+
 test('a task goes to segments while it is large, and its row later has its long state and its history', async () => {
   const settings = { coldAfterMs: 1, warmBytes: 1 };
   const stage = await coldFleet({ machines: [tally.handle()], settings, skipsIdleTime: true });

@@ -89,7 +89,7 @@ test('without a leader, an archived run is unavailable and not missing', async (
   expect((await call(`${root}/tasks/nothing`)).status).toBe(404);
 });
 
-test('lists cold tasks through the leader, and says how many a view of the past leaves out', async () => {
+test('lists cold tasks through the leader, and those of a past state', async () => {
   const { call, agents } = await open({ agents: [{ id: 'ada', tasks: handlers, settings: eagerlyCold }] });
   await agents[0].fleet.actor(till, 'one').call('ring');
   await until(async () => (await call(`${root}/storage`)).body.types?.[0]?.memory_bytes === 0);
@@ -97,5 +97,5 @@ test('lists cold tasks through the leader, and says how many a view of the past 
   const { body } = await call(`${root}/tasks?type=till`);
   expect(body).toMatchObject({ items: [{ name: 'one', status: 'suspended' }], total: 1 });
   const past = await call(`${root}/tasks?type=till&at=${body.as_of.sequence}`);
-  expect(past.body).toMatchObject({ items: [], total: 0, unlisted: 1 });
+  expect(past.body).toMatchObject({ items: [{ name: 'one', status: 'suspended' }], total: 1 });
 });

@@ -2,13 +2,14 @@
 import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from './queries.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
+import type { PastColumns } from './cold/cold-matches.ts';
 import type { RunArchive } from '../values/kept-tasks.ts';
 
 export function pastStateQueries(
   state: FleetState,
   fleet: string,
   segments?: SegmentReader,
-  archive?: RunArchive,
+  rows?: RunArchive & PastColumns,
 ): Queries {
   return new Queries({
     fleet,
@@ -22,7 +23,8 @@ export function pastStateQueries(
     broker: () => null,
     fault: () => null,
     segments,
-    archive,
+    archive: rows,
+    pastColumns: rows?.isListed === true ? rows : undefined,
     isPast: true,
   });
 }

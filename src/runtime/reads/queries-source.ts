@@ -14,6 +14,7 @@ import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
 import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
+import type { PastColumns } from './cold/cold-matches.ts';
 import type { RunArchive } from '../values/kept-tasks.ts';
 import type { ColumnSource } from './cold/cold-scans.ts';
 
@@ -65,6 +66,7 @@ export interface QueriesSource {
   readonly isHeldBack?: (task: Task) => boolean;
   /** The state is historical. */
   readonly isPast?: true;
+  readonly pastColumns?: PastColumns | undefined;
 }
 
 /** The fleet's settings in force. Undefined for a state of a format that does not store them. */

@@ -135,8 +135,11 @@ export class Queries {
   }
 
   readonly findCold: FindCold = (search) => {
-    const [state, { columns, isPast }] = [this.#stateNow(), this.#source];
-    if (isPast === true || countColdCandidates(state, search.filter) === 0) return null;
+    const [state, { columns, isPast, pastColumns }] = [this.#stateNow(), this.#source];
+    if (countColdCandidates(state, search.filter) === 0) return null;
+    if (pastColumns !== undefined)
+      return pastColumns.matchesOf(search) ?? this.cold.interrupt(pastColumns.load());
+    if (isPast === true) return null;
     if (columns === undefined) throw errorOf(onlyLeaderLists);
     const scans = (this.#scans ??= new ColdScans(state, columns));
     const found = scans.peek(search);
@@ -198,6 +201,7 @@ export class Queries {
     return explanationOf(state, task.endedAt === null ? task : this.cold.shown(task).task, this.#source, {
       stateOf: (member) => this.#see(member).state,
       catalog: () => this.#catalogNow(),
+      kept: this.cold.kept,
     });
   }
 

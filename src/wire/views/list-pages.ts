@@ -44,7 +44,7 @@ export const TasksPageSchema = Described('a page of tasks', {
   byType: Counts('all tasks in memory and all cold tasks by type, ignoring the filter'),
   unlisted: Type.Optional(
     Count(
-      'only in a view of the past: the tasks that were cold then and may match, which the list and its total leave out',
+      'only in a past state with over a million cold tasks: those that may match, which the list and its total leave out',
     ),
   ),
   archivedRuns: Type.Optional(

@@ -1,4 +1,5 @@
 /** Follows a suspended task's open children and requests down to the one that holds it up. */
+import { isCold } from '../../base/cold-tasks.ts';
 import type { ProposalId } from '../../base/ids.ts';
 import type { FleetState, Proposal, Task } from '../../base/state.ts';
 import { awaitedChildren, awaitedTaskOf } from '../../workflows/awaited-tasks.ts';
@@ -7,6 +8,9 @@ import { failingStepsOf } from '../../workflows/failing-steps.ts';
 
 /** Bounds the work of one explanation. */
 const VISITED_MAX = 5_000;
+/** Bounds its reads. No cold task is pending, failing or running, so any of them is much like the others. */
+const COLD_PER_PARENT_MAX = 8;
+const COLD_MAX = 64;
 /** Bounds its length. Children are nested less deeply, but a chain of requests has no limit. */
 const DEPTH_MAX = 100;
 
@@ -14,6 +18,12 @@ export interface Blocker {
   readonly task: Task;
   /** The name under which the task before it waits for it. */
   readonly key: string;
+}
+
+interface Lookups {
+  /** No agent could ever take this pending task. */
+  readonly isUnplaceable: (task: Task) => boolean;
+  readonly readCold: (ids: readonly string[]) => readonly (Task | undefined)[];
 }
 
 interface Chain {
@@ -24,23 +34,30 @@ interface Chain {
 
 /**
  * A child or the recipient of a request, what that one waits for, and so on. Of several, the chain is chosen whose end is least likely to go on by itself, and then the
- * oldest. Empty if the task waits for no other task. `isUnplaceable`: no agent could ever take this pending task.
+ * oldest. Empty if the task waits for no other task.
  */
 export function blockersOf(
   state: FleetState,
   root: Task,
-  isUnplaceable: (task: Task) => boolean,
+  { isUnplaceable, readCold }: Lookups,
 ): readonly Blocker[] {
-  let visited = 0;
+  let [visited, coldLeft] = [0, COLD_MAX];
   // Requests to workflows and machines can form a cycle.
   const path = new Set([root]);
   const below = (task: Task): Chain | null => {
     let best: Chain | null = null;
-    for (const awaited of awaitedChildren(task)) {
+    const children = awaitedChildren(task);
+    // One child of each parent is always read, so that a chain is followed to its end.
+    const coldIds = children
+      .flatMap(({ kind, id }) => (kind === 'child' && isCold(state, id) ? id : []))
+      .slice(0, Math.max(1, Math.min(COLD_PER_PARENT_MAX, coldLeft)));
+    coldLeft -= coldIds.length;
+    const cold = new Map(readCold(coldIds).map((each, i) => [coldIds[i], each]));
+    for (const awaited of children) {
       const { kind, key } = awaited;
       if (kind === 'vote') continue;
       if ((visited += 1) > VISITED_MAX) break;
-      const child = awaitedTaskOf(state, awaited);
+      const child = cold.get(awaited.id) ?? awaitedTaskOf(state, awaited);
       if (child === undefined) continue;
       if (path.has(child) || path.size > DEPTH_MAX) continue;
       path.add(child);

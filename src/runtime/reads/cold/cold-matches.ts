@@ -1,5 +1,7 @@
 /** The cold tasks that one search has found so far, with what it counts and sorts of them. */
 import type { Block } from '../../../domain/archive/archive-model.ts';
+import type { Coroutine } from '../../../coroutine.ts';
+import type { Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { indexOf, type StoredIndexValue } from '../../../domain/base/task-index.ts';
@@ -19,6 +21,15 @@ export interface ColdSearch {
 
 /** Null if no cold task can match. It interrupts a query in `cold.complete` until the scan is done, and otherwise throws a retryable error. */
 export type FindCold = (search: ColdSearch) => ColdMatches | null;
+
+/** How the lists of a past state reach its cold tasks. */
+export interface PastColumns {
+  /** False if they are too many. */
+  readonly isListed: boolean;
+  /** Undefined until `load` has succeeded. */
+  matchesOf(search: ColdSearch): ColdMatches | undefined;
+  load(): Coroutine<Problem | null>;
+}
 
 const [ordinalsIn, kindsIn, numbersIn] = [new ColumnDecoder(), new ColumnDecoder(), new ColumnDecoder()];
 

@@ -14,13 +14,15 @@ import type { Milestones } from './milestones.ts';
 import {
   segmentsFrom,
   unreadableInPast,
+  Shortened,
   unshortened,
   type Ends,
   type PastSource,
   type Sequences,
 } from './source.ts';
 import type { SegmentReader } from '../../values/segment-reader.ts';
-import { pastRows } from './past-rows.ts';
+import { taskWeightOf } from '../../../domain/base/cold-tasks.ts';
+import { PastRows } from './past-rows.ts';
 
 /** The fleet's state after an entry. */
 export interface PastState {
@@ -139,10 +141,14 @@ export class PastStates {
   }
 
   #pastStateOf(state: FleetState): PastState {
-    return {
-      state,
-      queries: pastStateQueries(state, this.#fleet, this.#segments, pastRows(state, this.#source)),
-    };
+    const rows = new PastRows(state, this.#source, () => this.#presentState());
+    return { state, queries: pastStateQueries(state, this.#fleet, this.#segments, rows) };
+  }
+
+  async #presentState(): Promise<FleetState> {
+    const found = await this.at((await this.#source.ends()).last);
+    if (found.kind !== 'still') throw new Shortened();
+    return found.pastState.state;
   }
 
   /** Stores the state as the most recently used. */
@@ -151,11 +157,11 @@ export class PastStates {
     this.#kept.delete(sequence);
     this.#kept.set(sequence, pastState);
     let tasks = 0;
-    for (const { state } of this.#kept.values()) tasks += state.tasks.size;
+    for (const { state } of this.#kept.values()) tasks += taskWeightOf(state);
     for (const [each, { state }] of this.#kept) {
       if (each === sequence || (this.#kept.size <= CACHED_STATES_MAX && tasks <= TASKS_MAX)) break;
       this.#kept.delete(each);
-      tasks -= state.tasks.size;
+      tasks -= taskWeightOf(state);
     }
     return pastState;
   }

@@ -13,6 +13,7 @@ import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { ExplanationView } from '../../../wire/views/explanation.ts';
 import { isInNoStep, progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
 import { announcementsIn } from '../../heartbeats/announcements.ts';
+import type { KeptTasks } from '../../values/kept-tasks.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { completedBy } from '../indexes/time-search.ts';
 import { settingsKnownTo, type QueriesSource } from '../queries-source.ts';
@@ -42,7 +43,11 @@ export function explanationOf(
   state: FleetState,
   task: Task,
   source: QueriesSource,
-  { stateOf, catalog }: Pick<LiveFacts, 'stateOf'> & { readonly catalog: () => Catalog },
+  {
+    stateOf,
+    catalog,
+    kept,
+  }: Pick<LiveFacts, 'stateOf'> & { readonly catalog: () => Catalog; readonly kept: KeptTasks },
 ): ExplanationView {
   const announcements = announcementsIn(source.roster);
   const settings = settingsKnownTo(source);
@@ -75,7 +80,9 @@ export function explanationOf(
   const abilities = presentAbilities(state, announcements);
   const isUnplaceable = (each: Task): boolean =>
     lackOf(withAskers(state, requirementOf(each)), abilities) !== null;
-  const blockers = blockersOf(state, task, isUnplaceable).map(({ task: each, key }) => {
+  const readCold = (ids: readonly string[]): (Task | undefined)[] =>
+    kept.together(ids, (id) => kept.latest(id));
+  const blockers = blockersOf(state, task, { isUnplaceable, readCold }).map(({ task: each, key }) => {
     const { id, type, options } = each.spec;
     const { status, text } = explained(each);
     const current = isDiverged(each) ? null : currentCallOf(each);

@@ -134,9 +134,12 @@ function countsOf({
   };
 }
 
-/** The blocks of a past state may be gone, so its lists have only the tasks that were in memory. */
-function unlistedIn({ isPast, state }: QueriesSource, filter: CatalogFilter): Pick<TasksPage, 'unlisted'> {
-  const unlisted = isPast === true ? countColdCandidates(state(), filter) : 0;
+/** The lists of a very large past state have only the tasks that were in memory. */
+function unlistedIn(
+  { isPast, pastColumns, state }: QueriesSource,
+  filter: CatalogFilter,
+): Pick<TasksPage, 'unlisted'> {
+  const unlisted = isPast === true && pastColumns === undefined ? countColdCandidates(state(), filter) : 0;
   return unlisted > 0 ? { unlisted } : {};
 }
 
