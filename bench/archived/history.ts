@@ -4,13 +4,8 @@
  */
 import { defaultSettings } from 'conclave';
 import { connect } from 'nats';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import type { Usage } from '../agent-pool.ts';
 import type { RunsToGenerate } from '../archive-generator.ts';
 import { ask } from '../processes.ts';
@@ -24,6 +19,7 @@ import {
   scaled,
   secondsOf,
   untilIdle,
+  withRestoredSite,
   withSite,
   type AgentSettings,
   type Site,
@@ -265,27 +261,9 @@ async function measureDeletion(shop: Shop): Promise<void> {
 }
 
 async function measureBackup(site: Site, generated: Range): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-bench-'));
-  const command = async (operation: string, url: string): Promise<void> => {
-    const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NATS_URL: url };
-    const words = ['dist/lib/command.cjs', operation, folder, '--no-context'];
-    report(
-      `conclave ${operation}`,
-      `${figure(await secondsOf(() => promisify(execFile)(process.execPath, words, { env })))} s`,
-    );
-  };
-  try {
-    await command('backup', site.servers);
-    await site.stop();
-    await withSite(
-      async (restored) => {
-        await restored.start(settings);
-        await repeatOrders(restored, generated, 101);
-        report('archived runs after the restore', figure(await restored.archivedRuns()));
-      },
-      (servers) => command('restore', servers),
-    );
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  await withRestoredSite(site, async (restored) => {
+    await restored.start(settings);
+    await repeatOrders(restored, generated, 101);
+    report('archived runs after the restore', figure(await restored.archivedRuns()));
+  });
 }

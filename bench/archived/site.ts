@@ -1,9 +1,13 @@
 /** A server with the shipped configuration, a leader without handlers, a worker and a client; and how figures are printed. */
 import { connectFleet, startPrivateServer, type Fleet, type JoinOptions } from 'conclave';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { startAgent, type Usage } from '../agent-pool.ts';
 import { ask, startProcess } from '../processes.ts';
 import type { Share } from '../report/profile.ts';
@@ -26,9 +30,9 @@ export class Site {
     this.fleet = fleet;
   }
 
-  /** The first becomes the leader. */
-  async startElectable(settings: AgentSettings): Promise<ChildProcess> {
-    const child = await startAgent({ ...this.#optionsOf(settings), isIdle: true });
+  /** The first becomes the leader. `library` is as in `AgentOptions`. */
+  async startElectable(settings: AgentSettings, library?: string): Promise<ChildProcess> {
+    const child = await startAgent({ ...this.#optionsOf(settings), isIdle: true, library });
     this.#children.push(child);
     return child;
   }
@@ -36,9 +40,10 @@ export class Site {
   async startProgram(
     name: `${'archive' | 'idle'}-${'worker' | 'generator'}`,
     settings: AgentSettings = {},
+    library?: string,
   ): Promise<ChildProcess> {
     const program = fileURLToPath(new URL(`../${name}.js`, import.meta.url));
-    const child = await startProcess(program, [JSON.stringify(this.#optionsOf(settings))]);
+    const child = await startProcess(program, [JSON.stringify({ ...this.#optionsOf(settings), library })]);
     this.#children.push(child);
     return child;
   }
@@ -81,6 +86,24 @@ export async function withSite(
     await use(site).finally(() => site.fleet.close().then(() => site.stop()));
   } finally {
     await server.stop();
+  }
+}
+
+/** Takes a backup and stops the site's agents. `use` gets another server, with the restored streams and no agents. */
+export async function withRestoredSite(site: Site, use: (restored: Site) => Promise<void>): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-bench-'));
+  const command = async (operation: string, url: string): Promise<void> => {
+    const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NATS_URL: url };
+    const words = ['dist/lib/command.cjs', operation, folder, '--no-context'];
+    const seconds = await secondsOf(() => promisify(execFile)(process.execPath, words, { env }));
+    report(`conclave ${operation}`, `${figure(seconds)} s`);
+  };
+  try {
+    await command('backup', site.servers);
+    await site.stop();
+    await withSite(use, (servers) => command('restore', servers));
+  } finally {
+    rmSync(folder, { recursive: true });
   }
 }
 

@@ -1,6 +1,7 @@
 /** The actors of the benchmark of idle tasks. Each has a state of about 200 bytes, and every other one has a daily reminder. */
 import { defineActor, type Fleet } from 'conclave';
 import { randomBytes } from 'node:crypto';
+import { moduleOf } from '../library.ts';
 
 export const DAY_MS = 86_400_000;
 export const MODELS = ['A', 'B', 'C', 'X'];
@@ -40,6 +41,14 @@ export const device = deviceType('device', true);
 export const plainDevice = deviceType('plain-device', false);
 export const handlers = [device.handle(), plainDevice.handle()];
 
+/** The actor of the upgrade, as the release with this `library` defines it. */
+export function counterOf(library?: string) {
+  return moduleOf('conclave', library).defineActor('counter', {
+    state: () => ({ count: 0, site: 'north hall, rack 12' }),
+    methods: { add: ({ state }) => (state.count += 1) },
+  });
+}
+
 export function nameOf(number: number): string {
   return `dev-${String(number).padStart(8, '0')}`;
 }
@@ -48,9 +57,12 @@ export function randomSerial(): string {
   return randomBytes(SERIAL_BYTES).toString('hex');
 }
 
-export function install(fleet: Fleet, type: typeof device, number: number): Promise<unknown> {
+export function install(
+  fleet: Fleet,
+  type: typeof device,
+  number: number,
+  serial = randomSerial(),
+): Promise<unknown> {
   const model = MODELS[Math.floor(number / 2) % MODELS.length] as string;
-  return fleet
-    .actor(type, nameOf(number))
-    .send('install', { model, serial: randomSerial(), isDaily: number % 2 === 1 });
+  return fleet.actor(type, nameOf(number)).send('install', { model, serial, isDaily: number % 2 === 1 });
 }

@@ -1,0 +1,53 @@
+/** A million actors that calls have created: their memory, and a backup with its restore. */
+import { hash } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { inLanes } from '../archived/orders.ts';
+import { figure, report, scaled, withRestoredSite, type Site } from '../archived/site.ts';
+import { startWatchedHttp } from '../http-process.ts';
+import { install, nameOf, plainDevice } from './devices.ts';
+import { bare, heldBytesOf, LANES, patient } from './settings.ts';
+
+const BY_CALLS = scaled(1_000_000);
+
+const serialOf = (number: number): string => hash('sha256', String(number));
+
+/** The second half shows what one more actor costs. */
+export async function measureByCalls(site: Site): Promise<void> {
+  const { fleet, servers } = site;
+  const leader = await site.startElectable({ ...bare, ...patient });
+  await site.startProgram('idle-worker');
+  const http = await startWatchedHttp({ servers, fleet: 'default' });
+  const half = Math.ceil(BY_CALLS / 2);
+  const bytesAfter = async (first: number): Promise<number[]> => {
+    await inLanes(half, LANES, (i) => install(fleet, plainDevice, first + i, serialOf(first + i)));
+    while ((await fleet.status()).tasks.byStatus.suspended < first + half) await delay(250);
+    // Expired keys go with the next write.
+    await delay(2 * (bare.requestWindowMs ?? 0));
+    await fleet.pause('type:other').then(() => fleet.resume('type:other'));
+    return [await heldBytesOf(leader), await http.heldBytes()];
+  };
+  const [before, after] = [await bytesAfter(0), await bytesAfter(half)];
+  for (const [i, [who, most]] of (
+    [
+      ['the leader', 100],
+      ['an HTTP server', 15],
+    ] as const
+  ).entries()) {
+    const each = ((after[i] ?? 0) - (before[i] ?? 0)) / half;
+    report(`memory for one more of ${figure(2 * half)} idle actors, in ${who}`, `${figure(each)} bytes`, {
+      text: `at most ${most}`,
+      isMet: each <= most,
+    });
+  }
+  await http.end();
+  await withRestoredSite(site, (restored) => checkStates(restored, 2 * half));
+}
+
+async function checkStates(site: Site, count: number): Promise<void> {
+  await site.startElectable({ ...bare, ...patient });
+  await inLanes(count, LANES, async (number) => {
+    const { serial } = await site.fleet.actor(plainDevice, nameOf(number)).state();
+    if (serial !== serialOf(number)) throw new Error(`${nameOf(number)} has another state after the restore`);
+  });
+  report('actors with their own state after the restore', `all ${figure(count)}`);
+}
