@@ -7,6 +7,7 @@ import { Directory } from '../../src/runtime/archive/directory.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
+import { decodeBlock, decodeRow, encodeBlock, openBlock } from '../../src/wire/encoding/block.ts';
 import { times } from '../simulation/support/request-fleet.ts';
 import { SECOND } from '../simulation/support/value-fleet.ts';
 import { account, coldFleet, inbox } from './support/cold-fleet.ts';
@@ -128,6 +129,19 @@ test('a list is refused while the directory lacks a block, and never leaves its 
   expect((await fleet.tasks({ status: 'failed' })).total).toBe(0);
   ledger.recoverReads();
   expect((await fleet.tasks({ type: 'account' })).total).toBe(1);
+});
+
+test.each([1, 16, 17, 128])('each of %i cold rows can be read by itself, in any order', (count) => {
+  const rows = times(count).map((number) => ({
+    kind: 'cold',
+    id: `t${number}`,
+    task: ['x'.repeat(number * 20)],
+  }));
+  const data = encodeBlock(rows);
+  const [block, order] = [openBlock(data), times(count).map((i) => (i * 37) % count)];
+  expect(decodeBlock(data).map(decodeRow)).toEqual(rows);
+  expect(order.map((index) => decodeRow(block.encodedRowAt(index)))).toEqual(order.map((i) => rows[i]));
+  expect(block.encodedRowAt(count)).toBeUndefined();
 });
 
 test('doctor warns from half of the stream on, with the command and the memory of the broker', () => {

@@ -33,7 +33,7 @@ async function play(seed, { handlersWith, nextRequest, turnMs }, isEager) {
   const ledger = simulation.world.ledger('default');
   const [requests, faults] = [new SeededRandom(seed), simulation.world.random('faults')];
   const [effects, ids, answers, errors] = [new Map(), [], [], []];
-  // A full stream evicts archived runs, so a fleet that fills its stream archives none.
+  // A full stream evicts archived runs and logs, so a fleet that fills its stream archives no runs and has no long logs.
   const mayFill = turnMs > 0 && seed % 2 === 1;
   const mode = { ...eagerlyCold, ...(!mayFill && eager) };
   const settings = {
@@ -80,7 +80,7 @@ async function play(seed, { handlersWith, nextRequest, turnMs }, isEager) {
       simulation.world.after(faults.below(REST_MS), () => ledger.recoverReads());
     }
     if (isEager && mayFill && faults.next() < 0.15) fillStream(ledger.values.contents);
-    const { text, make } = nextRequest(requests, ids);
+    const { text, make } = nextRequest(requests, ids, mayFill);
     const answer = await make(fleet).catch((error) => error.code ?? String(error));
     await simulation.pass(Math.max(REST_MS, turnEnd - simulation.world.now));
     const caused = [...effects.values()].slice(before).sort();

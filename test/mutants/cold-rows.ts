@@ -32,6 +32,40 @@ export const coldRows: readonly Mutant[] = [
     tests: of('archive/cold-blocks', 'a task that is recalled while its block is merged is live only once'),
   },
   {
+    breaks: 'a directory waits for a block that was merged',
+    file: 'src/runtime/archive/directory.ts',
+    find: "if ('from' in event)",
+    replace: "if ('never' in event)",
+    tests: of(
+      'archive/cold-blocks',
+      'a directory stops waiting for the blocks that are merged while it loads',
+    ),
+  },
+  {
+    breaks: 'the long logs of a row become garbage',
+    file: 'src/domain/fleet/cold-rows.ts',
+    find: 'if (kept.includes(segment))',
+    replace: 'if (kept.includes(segment) && false)',
+    tests: of(
+      'archive/cold-logs',
+      'a long history stays in the stream: it is read without a recall, and a recall does not carry it',
+    ),
+  },
+  {
+    breaks: 'compaction trusts a damaged list, and evicts the logs of the rows that it lacks',
+    file: 'src/runtime/leader/values/cold-log-mover.ts',
+    find: 'parseTaskId(id, genesis) === null',
+    replace: 'parseTaskId(id, genesis) === undefined',
+    tests: of('archive/cold-logs', 'compaction finds the rows of a pack whose list of tasks is damaged'),
+  },
+  {
+    breaks: 'a past list has the present row of a task that was recalled since',
+    file: 'src/runtime/reads/past/past-blocks.ts',
+    find: '      this.#wanted.clear(chainOf(row.id));\n',
+    replace: '',
+    tests: cold('a list of a past state has its cold tasks as they were, also after their blocks are gone'),
+  },
+  {
     breaks: 'a row replaces a task that has changed since it was written',
     file: 'src/runtime/leader/archive/cold-row-writer.ts',
     find: ' && areAlike(rowOfColdTask(state, task), before)',

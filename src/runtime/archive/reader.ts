@@ -8,10 +8,9 @@ import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
 import { present } from '../../lib/assert.ts';
-import { sumOf } from '../../lib/sum.ts';
 import type { Unavailable } from '../../ports.ts';
 import { Abandoned, answerTo, attempt, inLanes, run, type Coroutine } from '../../coroutine.ts';
-import { decodeBlock, decodeRow } from '../../wire/encoding/block.ts';
+import { decodeRow, openBlock, type OpenBlock } from '../../wire/encoding/block.ts';
 import type { Flaw } from '../values/records.ts';
 import type { Directory, DirectoryAnswer, RowPlace } from './directory.ts';
 
@@ -39,13 +38,10 @@ interface BlockRows {
   readonly rows: LiveRow[];
 }
 
-type EncodedRows = Uint8Array[];
 /** The row, if it is at hand. */
 type RowAt = (block: Block, index: number) => ArchiveRow | undefined;
 
-/** Of inflated blocks. A small one still holds on to a whole buffer of zlib. */
 const CACHED_BYTES_MAX = 8_388_608;
-const BUFFER_BYTES = 16_384;
 /** Blocks that are being read at once: by all callers, and by one. */
 const READS_MAX = 256;
 const LANES = 8;
@@ -61,8 +57,8 @@ export function archiveUnavailable({ reason }: Unavailable): Problem {
 export class ArchiveReader {
   readonly #source: ReaderSource;
   /** Both by the digest of the block. The cache has the oldest first. */
-  readonly #cached = new Map<string, EncodedRows>();
-  readonly #reading = new Map<string, ((outcome: EncodedRows | Unavailable) => void)[]>();
+  readonly #cached = new Map<string, OpenBlock>();
+  readonly #reading = new Map<string, ((outcome: OpenBlock | Unavailable) => void)[]>();
   #cachedBytes = 0;
   /** A recall asks for one row several times. */
   #latest: { readonly data: Uint8Array; readonly row: ArchiveRow } | null = null;
@@ -95,7 +91,7 @@ export class ArchiveReader {
     const rows = this.#cached.get(record.hash);
     if (rows === undefined) return;
     this.#cached.delete(record.hash);
-    this.#cachedBytes -= cachedBytesOf(rows);
+    this.#cachedBytes -= rows.bytes;
   }
 
   /** The live rows of a block, or none if it is gone. */
@@ -123,7 +119,7 @@ export class ArchiveReader {
         if (typeof answer !== 'string') rows.set(address, answer);
       }
       if (unread.size === 0) return { kind: 'found', rows };
-      yield* inLanes(unread.entries(), LANES, function* ([block, indexes]) {
+      yield* inLanes(unread.entries(), Math.min(LANES, unread.size), function* ([block, indexes]) {
         const encoded = yield* read(block);
         for (const index of indexes) met.set(keyOf(block, index), rowIn(encoded, index));
       });
@@ -157,20 +153,20 @@ export class ArchiveReader {
   }
 
   readonly #cachedRow: RowAt = ({ record }, index) => {
-    const data = this.#cached.get(record.hash)?.[index];
+    const data = this.#cached.get(record.hash)?.encodedRowAt(index);
     if (data === undefined) return undefined;
     if (this.#latest?.data !== data) this.#latest = { data, row: decodeRow(data) };
     return this.#latest.row;
   };
 
   /** Throws `Abandoned`. */
-  *#read(block: Block): Coroutine<EncodedRows> {
+  *#read(block: Block): Coroutine<OpenBlock> {
     const { hash } = block.record;
     const cached = this.#cached.get(hash);
     if (cached !== undefined) return cached;
     if (this.#reading.size >= READS_MAX && !this.#reading.has(hash))
       throw new Abandoned('too many of its blocks are being read');
-    const outcome = yield* answerTo<EncodedRows | Unavailable>((done) => {
+    const outcome = yield* answerTo<OpenBlock | Unavailable>((done) => {
       const waiting = this.#reading.getOrInsert(hash, []);
       if (waiting.push(done) > 1) return;
       run(attempt(this.#fetch(block)), (fetched) => {
@@ -178,31 +174,27 @@ export class ArchiveReader {
         for (const each of waiting) each(fetched);
       });
     });
-    if (Array.isArray(outcome)) return outcome;
+    if ('bytes' in outcome) return outcome;
     throw new Abandoned(outcome.reason);
   }
 
-  *#fetch({ id, record }: Block): Coroutine<EncodedRows> {
+  *#fetch({ id, record }: Block): Coroutine<OpenBlock> {
     const data = yield* attempt(this.#source.read(record));
     if (typeof data === 'string')
       throw new Abandoned(`block ${id}, in message ${record.sequence} of the value stream, ${data}`);
     if ('reason' in data) throw new Abandoned(`the value stream cannot be used: ${data.reason}`);
-    const rows = decodeBlock(data);
+    const rows = openBlock(data);
     this.#cached.set(record.hash, rows);
-    this.#cachedBytes += cachedBytesOf(rows);
+    this.#cachedBytes += rows.bytes;
     for (const [hash, oldest] of this.#cached) {
       if (this.#cachedBytes <= CACHED_BYTES_MAX) break;
       this.#cached.delete(hash);
-      this.#cachedBytes -= cachedBytesOf(oldest);
+      this.#cachedBytes -= oldest.bytes;
     }
     return rows;
   }
 }
 
-function rowIn(rows: EncodedRows, index: number): ArchiveRow {
-  return decodeRow(present(rows[index], 'a row of a block'));
-}
-
-function cachedBytesOf(rows: EncodedRows): number {
-  return BUFFER_BYTES + sumOf(rows, ({ length }) => length);
+function rowIn(rows: OpenBlock, index: number): ArchiveRow {
+  return decodeRow(present(rows.encodedRowAt(index), 'a row of a block'));
 }

@@ -53,7 +53,7 @@ export function idleHandlersWith(effects) {
 }
 
 /** Returns a description, and a function that makes the request. `ids` are those that earlier answers have shown. */
-export function idleRequest(random, ids) {
+export function idleRequest(random, ids, mayEvict) {
   const oneOf = (...all) => all[random.below(all.length)];
   const [name, number] = [oneOf('a', 'b'), random.below(4)];
   const definition = oneOf(accountWith, accountWith, sessionWith)(null);
@@ -72,6 +72,12 @@ export function idleRequest(random, ids) {
   };
   const requests = {
     call: (fleet) => actor(fleet).call('add'),
+    // Its history is too long for a row.
+    longCall: (fleet) => actor(fleet).call('add', 'x'.repeat(mayEvict ? 1 : 2_500)),
+    history: async (fleet) => {
+      const { entries } = await actor(fleet).history();
+      return entries.map(({ number: each, type }) => `${each} ${type}`);
+    },
     keyedCall: (fleet) => actor(fleet).call('add', undefined, key),
     callStep: async (fleet) => (await fleet.submit({ type: 'caller', payload: name })).result(),
     remind: (fleet) => actor(fleet).call('remind', number + 1),
@@ -95,6 +101,9 @@ export function idleRequest(random, ids) {
     sendMany: async (fleet) => (await fleet.sendMany({ type: 'lamp' }, { type: 'press' })).count,
     counts: async (fleet) => (await fleet.status()).tasks.byStatus.suspended,
   };
-  const verb = ids.length < 2 ? 'submit' : oneOf(...Object.keys(requests), 'submit', 'submit', 'keyedCall');
+  const verb =
+    ids.length < 2
+      ? 'submit'
+      : oneOf(...Object.keys(requests), 'submit', 'submit', 'keyedCall', 'longCall', 'longCall', 'history');
   return { text: `${verb} ${definition.type} ${name} ${number} ${id}`, make: requests[verb] };
 }

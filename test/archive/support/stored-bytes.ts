@@ -49,7 +49,7 @@ function holds(data, text) {
 /** Null if the bytes are not deflated. */
 function inflated(data) {
   try {
-    return inflateRawSync(data);
+    return data[0] === 0xff ? Buffer.concat(decodeBlock(data)) : inflateRawSync(data);
   } catch {
     return null;
   }

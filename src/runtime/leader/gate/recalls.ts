@@ -91,7 +91,8 @@ export class Recalls {
     }
     const addresses = lookups.map(addressOf);
     this.#count(addresses, 1);
-    run(attempt(inLanes(lookups.values(), LANES, (lookup) => this.#recall(lookup))), (unavailable) => {
+    const lanes = Math.max(1, Math.min(LANES, lookups.length));
+    run(attempt(inLanes(lookups.values(), lanes, (lookup) => this.#recall(lookup))), (unavailable) => {
       this.#count(addresses, -1);
       if (unavailable !== undefined) done(archiveUnavailable(unavailable));
       else if (!done(null)) this.#keepForRepeat(addresses);

@@ -36,7 +36,7 @@ interface EncodedBlock<T> {
 
 const ROW_BYTES_MAX = 32_768;
 const BLOCK_BYTES_MAX = 65_536;
-/** A lookup inflates a whole block. */
+/** A lookup of a run or key inflates a whole block, and so does a merge. */
 const INFLATED_BYTES_MAX = 524_288;
 /** Deflating can add a few bytes to a single row, and to a block that is rewritten with fewer rows. */
 const MARGIN_BYTES = 512;
