@@ -86,7 +86,7 @@ export class ArchiveReader {
     return attempt(this.#find([...addresses]));
   }
 
-  /** Call when this block has been merged. Merging reads many blocks once, and would otherwise fill the cache. */
+  /** Call when this block has been merged or given up. Merging reads many blocks once, and would otherwise fill the cache. */
   forget({ record }: Block): void {
     const rows = this.#cached.get(record.hash);
     if (rows === undefined) return;

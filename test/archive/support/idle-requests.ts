@@ -40,7 +40,8 @@ export function idleHandlersWith(effects) {
     await step('begin', ({ key }) => void effects.set(key, `began ${String(payload)}`));
     if (payload === 'parent') await call('child', { type: 'wait', payload: 'short' });
     if (payload === 'root') await call('child', { type: 'wait', payload: 'parent' }).catch(() => null);
-    const timeoutMs = payload === 'short' ? turns(3) : turns(9);
+    // One timeout may follow another, and two half turns would end at a request.
+    const timeoutMs = payload === 'short' ? turns(2.9) : turns(8.9);
     const word = await receive('word', { timeoutMs }).catch(() => 'none');
     await step('end', ({ key }) => void effects.set(key, `ended ${String(payload)}`));
     return payload === 'continues' ? continueAsNew('plain') : word;

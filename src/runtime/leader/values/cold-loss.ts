@@ -18,6 +18,7 @@ import {
 import { counted } from '../../../lib/counted.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Directory } from '../../archive/directory.ts';
+import type { ArchiveReader } from '../../archive/reader.ts';
 import { present } from '../../../lib/assert.ts';
 
 /** Each stays in memory until it is deleted. */
@@ -29,15 +30,17 @@ export class ColdLoss {
   readonly tasks: number;
   readonly #state: FleetState;
   readonly #directory: Directory;
+  readonly #reader: ArchiveReader;
   /** The blocks that are yet to be given up. Nothing moves or rewrites one that cannot be read. */
   readonly #blocks: Set<number>;
   readonly #keepsNames: boolean;
   /** The chains of the rows that are yet to be forgotten, in no relation to their blocks. Null before the first step. */
   #chains: Set<number> | null = null;
 
-  constructor(state: FleetState, directory: Directory, blocks: readonly Block[]) {
+  constructor(state: FleetState, directory: Directory, reader: ArchiveReader, blocks: readonly Block[]) {
     this.#state = state;
     this.#directory = directory;
+    this.#reader = reader;
     this.#blocks = new Set(blocks.map(({ id }) => id));
     this.tasks = sumOf(blocks, ({ liveRows }) => liveRows);
     this.#keepsNames =
@@ -71,6 +74,8 @@ export class ColdLoss {
   #forget(context: DecisionContext): Refusal | null {
     const chains = (this.#chains ??= this.#lostChains());
     if (chains === null) return refused('LIMIT_REACHED', 'the directory is still being loaded; retry later');
+    // A row must not be recalled from the cache between two steps, since its chain may be forgotten before it.
+    for (const block of this.#left()) this.#reader.forget(block);
     const byType = Map.groupBy(this.#left(), ({ type }) => type);
     for (const task of this.#referredAmong(chains)) {
       const [any = []] = byType.values();
