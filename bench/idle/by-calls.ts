@@ -43,10 +43,12 @@ export async function measureByCalls(site: Site): Promise<void> {
   await withRestoredSite(site, (restored) => checkStates(restored, 2 * half));
 }
 
+/** By calls, because the leader limits the rate of reads. */
 async function checkStates(site: Site, count: number): Promise<void> {
   await site.startElectable({ ...bare, ...patient });
+  await site.startProgram('idle-worker');
   await inLanes(count, LANES, async (number) => {
-    const { serial } = await site.fleet.actor(plainDevice, nameOf(number)).state();
+    const serial = await site.fleet.actor(plainDevice, nameOf(number)).call('identify');
     if (serial !== serialOf(number)) throw new Error(`${nameOf(number)} has another state after the restore`);
   });
   report('actors with their own state after the restore', `all ${figure(count)}`);

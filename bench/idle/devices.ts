@@ -32,6 +32,7 @@ function deviceType(name: string, isIndexed: boolean) {
         Object.assign(state, { model, serial });
         if (isDaily) reminders.set('report', { delayMs: DAY_MS, everyMs: DAY_MS });
       },
+      identify: ({ state }) => state.serial,
       report: ({ state }) => (state.reports += 1),
     },
   });

@@ -50,7 +50,7 @@ export async function measureUpgrade(site: Site): Promise<void> {
     { text: 'no more', isMet: after <= before },
   );
   await inLanes(ACTORS, LANES, async (number) => {
-    const { count } = await fleet.actor(counter, nameOf(number)).state();
+    const count = (await fleet.actor(counter, nameOf(number)).call('add')) - 1;
     if (count !== counts[number])
       throw new Error(`${nameOf(number)} has counted ${count} of ${counts[number]} calls`);
   });

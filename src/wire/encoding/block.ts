@@ -26,7 +26,7 @@ const BUFFER_BYTES = 16_384;
 /** What a view of a group takes. */
 const VIEW_BYTES = 128;
 
-/** A row is measured before it is written, and never changes. */
+/** A row never changes, and is measured before it is written, recalled or merged. */
 const encodings = new WeakMap<ArchiveRow, Uint8Array>();
 /** Neighbours are often read in turn. */
 let latest: { readonly group: Uint8Array; readonly rows: Uint8Array[] } | undefined;
@@ -38,7 +38,9 @@ export function encodeRow(row: ArchiveRow): Uint8Array {
 }
 
 export function decodeRow(data: Uint8Array): ArchiveRow {
-  return decodeTrusted(data) as ArchiveRow;
+  const row = decodeTrusted(data) as ArchiveRow;
+  encodings.set(row, data);
+  return row;
 }
 
 export function encodeBlock(rows: readonly ArchiveRow[]): Uint8Array {
