@@ -93,7 +93,9 @@ test('lists cold tasks through the leader, and those of a past state', async () 
   const { call, agents } = await open({ agents: [{ id: 'ada', tasks: handlers, settings: eagerlyCold }] });
   await agents[0].fleet.actor(till, 'one').call('ring');
   await until(async () => (await call(`${root}/storage`)).body.types?.[0]?.memory_bytes === 0);
-  expect((await call('/metrics')).text).toMatch(/^conclave_cold_tasks\S* 1$/m);
+  const { text } = await call('/metrics');
+  expect(text).toMatch(/^conclave_cold_tasks\S* 1$/m);
+  expect(text).toMatch(/^conclave_large_value_bytes\S* 0$/m);
   const { body } = await call(`${root}/tasks?type=till`);
   expect(body).toMatchObject({ items: [{ name: 'one', status: 'suspended' }], total: 1 });
   const past = await call(`${root}/tasks?type=till&at=${body.as_of.sequence}`);
