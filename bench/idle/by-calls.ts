@@ -47,6 +47,7 @@ export async function measureByCalls(site: Site): Promise<void> {
 async function checkStates(site: Site, count: number): Promise<void> {
   await site.startElectable({ ...bare, ...patient });
   await site.startProgram('idle-worker');
+  await site.fleet.resume('*');
   await inLanes(count, LANES, async (number) => {
     const serial = await site.fleet.actor(plainDevice, nameOf(number)).call('identify');
     if (serial !== serialOf(number)) throw new Error(`${nameOf(number)} has another state after the restore`);

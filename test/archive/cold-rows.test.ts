@@ -220,7 +220,8 @@ test('a past state shows a cold task as it was, from its next recall or its pres
 });
 
 test('a list of a past state has its cold tasks as they were, also after their blocks are gone', async () => {
-  const { fleet, state, shelf, entries, pass, coldAccount, cooled } = await coldFleet();
+  const machines = [accountWith({ index: { balance: ({ balance }) => balance } }).handle()];
+  const { fleet, state, shelf, entries, pass, coldAccount, cooled } = await coldFleet({ machines });
   const [called, ended] = [
     await coldAccount('called'),
     await coldAccount('ended'),
@@ -232,6 +233,8 @@ test('a list of a past state has its cold tasks as they were, also after their b
   const listInPast = async () => {
     const past = new Past({ source: { ...paperLedger(entries), message }, fleet: 'default' });
     const { tasks, total, unlisted } = (await past.look({ at }, 'tasks', { type: 'account' })).answer;
+    const richer = await past.look({ at }, 'tasks', { type: 'account', where: { balance: 6 } });
+    expect(richer.answer.total).toBe(0);
     return [tasks.map(({ name, status, attempts }) => [name, status, attempts.length]), total, unlisted];
   };
   const expected = [listed.tasks.map(({ name }) => [name, 'suspended', 1]), 3, undefined];
