@@ -1,8 +1,13 @@
 /** The blocks of cold rows: their merging, their index, their share of the stream, and the scan of many. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { spaceFinding } from '../../src/cli/doctor/check-values.ts';
+import { charts } from '../../actors/table.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import { Directory } from '../../src/runtime/archive/directory.ts';
+import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
+import { decodeBlock, decodeRow, encodeBlock, openBlock } from '../../src/wire/encoding/block.ts';
 import { times } from '../simulation/support/request-fleet.ts';
 import { SECOND } from '../simulation/support/value-fleet.ts';
 import { account, coldFleet, inbox } from './support/cold-fleet.ts';
@@ -43,6 +48,21 @@ test('small and half-dead blocks are merged, and their tasks keep their states a
   expect(await Promise.all(actors.map(async (actor) => (await actor.state()).balance))).toEqual(
     times(8).map((number) => number + (number < 5 ? 10 : 0) + (number % 2)),
   );
+});
+
+test('a directory stops waiting for the blocks that are merged while it loads', async () => {
+  const stage = await coldFleet({ settings: often });
+  await accounts(stage, 7);
+  const replica = { state: copyOf(stage.state) };
+  const [directory, known] = [new Directory(replica), stage.entries.length];
+  expect(directory.missing.size).toBe(7);
+  await stage.coldAccount('last');
+  await stage.pass(3 * SECOND);
+  for (const entry of stage.entries.slice(known)) {
+    applyEntry(replica.state, entry, replica.state.sequence + 1, charts);
+    for (const event of entry.events) directory.observe(event);
+  }
+  expect([coldBlocks(replica.state).length, directory.missing.size]).toEqual([1, 0]);
 });
 
 test('a task that is recalled while its block is merged is live only once', async () => {
@@ -109,6 +129,19 @@ test('a list is refused while the directory lacks a block, and never leaves its 
   expect((await fleet.tasks({ status: 'failed' })).total).toBe(0);
   ledger.recoverReads();
   expect((await fleet.tasks({ type: 'account' })).total).toBe(1);
+});
+
+test.each([1, 16, 17, 128])('each of %i cold rows can be read by itself, in any order', (count) => {
+  const rows = times(count).map((number) => ({
+    kind: 'cold',
+    id: `t${number}`,
+    task: ['x'.repeat(number * 20)],
+  }));
+  const data = encodeBlock(rows);
+  const [block, order] = [openBlock(data), times(count).map((i) => (i * 37) % count)];
+  expect(decodeBlock(data).map(decodeRow)).toEqual(rows);
+  expect(order.map((index) => decodeRow(block.encodedRowAt(index)))).toEqual(order.map((i) => rows[i]));
+  expect(block.encodedRowAt(count)).toBeUndefined();
 });
 
 test('doctor warns from half of the stream on, with the command and the memory of the broker', () => {

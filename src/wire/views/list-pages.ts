@@ -44,7 +44,7 @@ export const TasksPageSchema = Described('a page of tasks', {
   byType: Counts('all tasks in memory and all cold tasks by type, ignoring the filter'),
   unlisted: Type.Optional(
     Count(
-      'in a view of the past, the number of tasks that may match but were cold then; neither the list nor its total has them',
+      'in a past state with over a million cold tasks, the number of those that may match; neither the list nor its total has them',
     ),
   ),
   archivedRuns: Type.Optional(
