@@ -321,6 +321,7 @@ export interface WorkflowEvents {
       readonly by?: string;
       /** A due reminder is `from` its recipient. This is the other task that has set it. */
       readonly setBy?: TaskId;
+      readonly dueAt?: number;
     };
 }
 
