@@ -57,3 +57,19 @@ test.each([
   vi.runAllTimers();
   expect(starts).toEqual([0]);
 });
+
+test('a pass that outlives its term does not use the stream, which the discarded state no longer knows', () => {
+  const { leader, keeper } = stage({ valueStream: { id: 'one', last: 0 } });
+  const values = { describe: (done) => done({ kind: 'found', id: 'one', first: 0, last: 0, bytes: 0 }) };
+  const connection = { values, isClosed: false, close: () => undefined };
+  leader.options.clock.now = Date.now;
+  leader.options.ledger = { connect: (done) => done({ kind: 'opened', connection }) };
+  for (const table of ['values', 'packs', 'blocks', 'indexRecords']) leader.state[table] = new Map();
+  keeper.run(keeper.inspect(), () => undefined);
+  expect(keeper.facts).not.toBeNull();
+  keeper.close();
+  leader.state.valueStream = null;
+  const done = vi.fn();
+  keeper.run(keeper.writes.lease().write(new Uint8Array(1)), done);
+  expect(done).toHaveBeenCalledWith({ kind: 'unavailable', reason: 'the term has ended' });
+});
