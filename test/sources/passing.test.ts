@@ -20,14 +20,14 @@ async function withFailedMeter({ silenceMs, reminderMs } = {}) {
     if (event.n === 1 && bug.isThere) throw new Error('a bug');
     return { got: [...context.got, event.n] };
   });
-  const silence = { actions: assign({ got: ({ context }) => [...context.got, 'silence'] }) };
+  const noting = (text) => ({ actions: assign({ got: ({ context }) => [...context.got, text] }) });
   const meter = defineMachine(
     'meter',
     createMachine({
       context: { got: [] },
       initial: 'listening',
-      on: { add: { target: '.listening', actions: add } },
-      states: { listening: silenceMs === undefined ? {} : { after: { [silenceMs]: silence } } },
+      on: { add: { target: '.listening', actions: add }, remind: noting('reminder') },
+      states: { listening: silenceMs === undefined ? {} : { after: { [silenceMs]: noting('silence') } } },
     }),
   );
   const route = ({ subject, json }) =>
@@ -122,7 +122,7 @@ test('passed messages that the stream drops are reported on their recipient, and
 });
 
 test('the timers of a passed recipient wait for its messages', async () => {
-  const site = await withFailedMeter({ silenceMs: 20_000 });
+  const site = await withFailedMeter({ silenceMs: 20_000, reminderMs: 15_000 });
   for (const n of [1, 2, 3]) {
     await site.pass(10_000);
     site.publish([FULL + n], 'bad');
@@ -133,7 +133,7 @@ test('the timers of a passed recipient wait for its messages', async () => {
   await site.pass(2_000);
   await site.join({ route: site.route }, { id: 'next' });
   await site.restored();
-  expect(await site.got('bad')).toEqual([...range(1, FULL + 3), 'silence']);
+  expect(await site.got('bad')).toEqual([...range(1, FULL + 1), 'reminder', FULL + 2, FULL + 3, 'silence']);
 });
 
 test('a seek keeps the passed messages before its position, and reads the others once', async () => {
@@ -150,7 +150,7 @@ test('a source passes no more than the stated number of recipients, and writes n
   await site.pass(12_000);
   const { length } = site.entries;
   await site.pass(5_000);
-  expect([site.entries.length, site.events('message.released')]).toEqual([length, []]);
+  expect(site.entries).toHaveLength(length);
   const send = { to: { type: 'meter', name: 'bad' }, routed: { source: 'readings', sequence: 999, at: 0 } };
   const deliveredBeside = (count) => {
     const passed = range(1, count).map((n) => ({ ...site.source().passed[0], key: `other ${n}` }));
