@@ -166,7 +166,7 @@ export class Chat implements Conversation {
   async question(options: { readonly timeoutMs?: number } = {}): Promise<UserModelMessage | null> {
     if (this.#isInAnswer && this.#latest?.isOpen === true)
       this.#context.log(
-        'chat.question() ends an answer that is still under way; is an await missing before chat.answer()?',
+        'chat.question() ends an answer that is still in progress; is an await missing before chat.answer()?',
       );
     if (this.#latest?.isOpen === true) await this.#finish(null);
     const type = [...Object.keys(triggers), STOP];

@@ -33,7 +33,7 @@ export class WholeAnswers {
     if (mayBeWhole && this.#doubted !== undefined) {
       work.journal.warnOnce(
         'wholeAnswers',
-        `${problem} twice, and is accepted, since its model has never given one; if this provider ends whole answers so, give durable { wholeAnswers: false }, which saves the second try`,
+        `${problem} twice, and is accepted, since its model has never given one; if this provider ends whole answers so, pass { wholeAnswers: false } to durable, which saves the second try`,
       );
       return;
     }

@@ -81,7 +81,7 @@ export class MessageSender {
       stop.abort(
         new RemoteError(
           'TIMEOUT',
-          `no answer within ${timeoutMs} ms; the message may have been stored${lastFailure}`,
+          `no reply within ${timeoutMs} ms; the message may have been stored${lastFailure}`,
           true,
         ),
       );

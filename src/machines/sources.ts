@@ -280,7 +280,7 @@ export class Sources {
           message: `must be the name or id of a promise, callback or observable, and ${hint}`,
         });
       } else if (Object.keys(each).some((option) => option !== 'cancellable'))
-        problems.push({ field, message: 'takes only cancellable: give other options to its fromTask' });
+        problems.push({ field, message: 'takes only cancellable: pass other options to its fromTask' });
     }
     return problems;
   }

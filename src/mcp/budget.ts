@@ -12,7 +12,7 @@ const LIST_ITEMS = 256;
 
 export const truncatedField = {
   type: 'string',
-  description: 'present only if the answer was cut to fit: how to read the rest',
+  description: 'present only if the result was cut to fit: how to read the rest',
 };
 
 interface Limits {

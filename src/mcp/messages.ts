@@ -23,7 +23,7 @@ const messageFields = { key: Key, ...pick(SendSchema.properties, 'id', 'type', '
 const offset = 'for the rest of a long value: repeat the call with its next_offset';
 const ofMessage = {
   key: KEY_DESCRIPTION,
-  id: 'task id; or give type and name',
+  id: 'task id; or pass type and name',
   type: 'task type, with name',
   name: 'name of the task, with type',
   message: 'any JSON, usually an object with a `type`',

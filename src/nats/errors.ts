@@ -189,7 +189,7 @@ export function connectError(cause: unknown, servers: readonly string[]): Concla
       },
     );
   }
-  const help = 'start one with `conclave up` or `nats-server -js`, or give the address of a running server';
+  const help = 'start one with `conclave up` or `nats-server -js`, or pass the address of a running server';
   return new ConclaveError(
     'NO_NATS',
     `no NATS server answers at ${where} (${code || reasonOf(cause)}); ${help}`,
@@ -209,7 +209,7 @@ function tlsHelp(code: string): string {
   // Node reports the server's expired certificate itself; the server reports ours with an alert.
   if (code === 'CERT_HAS_EXPIRED') return "renew the server's certificate, or set the clock of this machine";
   if (/_ALERT_CERTIFICATE_EXPIRED$/.test(code)) return 'renew the certificate in tls.certFile';
-  if (/_ALERT_CERTIFICATE_REQUIRED$/.test(code)) return 'give tls.certFile and tls.keyFile';
+  if (/_ALERT_CERTIFICATE_REQUIRED$/.test(code)) return 'set tls.certFile and tls.keyFile';
   if (code === tlsCutOff)
     return 'check tls.certFile: whether the server asks for one, and whether it has expired';
   return "check the certificates, including the CA's, and whether the server uses handshake_first";

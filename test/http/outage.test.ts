@@ -65,7 +65,7 @@ test('a NATS outage is blamed on the connection, not on agents, and its start an
     reasons: [expect.stringMatching(/^the connection to NATS is down/)],
   });
   expect(await (await fetch(`${http.url}/metrics`)).text()).toMatch(/^conclave_connected 0$/m);
-  expect(said).toEqual([expect.stringMatching(/^the connection to NATS is lost: no server answers/)]);
+  expect(said).toEqual([expect.stringMatching(/^the connection to NATS is lost: no server responds/)]);
   await nats.restart();
   await until(async () => (await status())['health'] === 'healthy');
   expect(said.slice(1)).toEqual(['the connection to NATS is restored']);

@@ -62,7 +62,7 @@ describe('the server', () => {
     const { url } = closedAfter(await startStubServer('HTTP/1.1 400 Bad Request\r\n\r\n'));
     await expectAnswer({
       words: ['status', '--servers', url],
-      says: [url, 'give the address of a running server'],
+      says: [url, 'pass the address of a running server'],
       exitCode: 3,
     });
   });

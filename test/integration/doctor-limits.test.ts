@@ -103,6 +103,6 @@ test.concurrent('on a leaf node it asks in the given domain, and advises the dom
     /^error .*→ on a leaf node, set the key nats.jetstreamDomain/,
   );
   expect((await doctor(access, { jetstreamDomain: 'hob' }))['JetStream']).toMatch(
-    /^error does not answer in domain hob/,
+    /^error does not reply in domain hob/,
   );
 });

@@ -158,7 +158,7 @@ describe
       expect(await work({ servers: url, tls })).toBe('done!');
       const without = await refusal({ servers: url, tls: { caFile: ca } });
       expect(without).toMatchObject({ code: 'NO_NATS' });
-      expect(without.message).toMatch(cutOffOr(/give tls\.certFile/));
+      expect(without.message).toMatch(cutOffOr(/set tls\.certFile/));
     });
 
     test('refuses an expired server or client certificate, and says why', async () => {

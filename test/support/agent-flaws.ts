@@ -34,7 +34,7 @@ export const agentFlaws: Readonly<Record<string, Flaw>> = {
     find: 'slow: ({ ms }, signal) => sleep(ms, null, { signal }),',
     instead:
       'slow: ({ ms }) => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms); return null; },',
-    told: 'it did not answer before it ran `slow`',
+    told: 'it did not reply before it ran `slow`',
   },
   K7: {
     find: 'echo: (payload) => payload,',

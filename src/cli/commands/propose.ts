@@ -47,7 +47,7 @@ export function addPropose(program: Command): void {
   addPeopleOptions(command)
     .option(
       '--choice <text>',
-      'one of the answers that the panel chooses from; may be repeated',
+      'one of the options that the panel chooses from; may be repeated',
       repeated(text('choice', { max: 255 })),
     )
     .option('--proposer <name>', 'name of the proposer (default: client)', name('proposer', 'person'))

@@ -21,7 +21,7 @@ export function checkJetStream({ account, ports, jetstreamDomain }: Diagnostics)
     return ok(check, jetstreamDomain === undefined ? 'is on' : `is on in domain ${jetstreamDomain}`);
   if (jetstreamDomain !== undefined && account.kind === 'noResponders') {
     const advice = 'check the key nats.jetstreamDomain, and that the leaf node is connected to its hub';
-    return error(check, `does not answer in domain ${jetstreamDomain}`, advice);
+    return error(check, `does not reply in domain ${jetstreamDomain}`, advice);
   }
   if (jetstreamDomain === undefined && isOff({ account, ports })) {
     const where = ports.serverInfo?.jetstream === true ? 'for this account' : 'on this server';
@@ -159,7 +159,7 @@ export function checkReplicas(diagnostics: Diagnostics): Finding[] {
     streams[kind].kind === 'answer' &&
     !described.some(({ stream }) => stream === streamTable[kind].name(subjects));
   if (streamKinds.some(isUndescribed))
-    return [unknown('replicas', "a stream's leader did not answer", 'run the doctor again')];
+    return [unknown('replicas', "a stream's leader did not reply", 'run the doctor again')];
   const count = Math.min(...described.map(({ wanted }) => wanted));
   if (count > 1) return [ok('replicas', `${count}, all current`)];
   if (replicationOf(streams.ledger.body).replicas === 1)

@@ -112,7 +112,7 @@ export const featureChecks: readonly Check[] = [
       await trial.heartbeats(1);
       const reply = await trial.leader.askBacklog({ id: given.id, attempt: 1, after: 1 }, BACKLOG_MS);
       trial.checkManners();
-      if (reply === null) throw new Broken('it did not answer on its backlog subject');
+      if (reply === null) throw new Broken('it did not reply on its backlog subject');
       // An agent may answer with fewer pieces than it has.
       const expected = pieces.slice(1, 1 + Math.max(1, reply.pieces.length));
       if (reply.count !== pieces.length || !isDeepStrictEqual(reply.pieces, expected))

@@ -23,7 +23,7 @@ export const arrivalChecks: readonly Check[] = [
   },
   {
     id: 'K2',
-    rule: 'a join that is not answered is repeated, with the same incarnation',
+    rule: 'a join that gets no reply is repeated, with the same incarnation',
     run: async (trial) => {
       const { value: first } = await trial.arrival();
       const { value: second } = await trial.until('join a second time', () => trial.leader.joins[1]);

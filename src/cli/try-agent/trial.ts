@@ -165,7 +165,7 @@ export class Trial {
       if (outcome.kind === 'reply') return;
       if (outcome.kind === 'noResponders') await this.#change(RESEND_MS / 4);
     }
-    throw new Broken('work was not answered');
+    throw new Broken('work got no reply');
   }
 
   work(work: Partial<WorkMessage>): WorkMessage {

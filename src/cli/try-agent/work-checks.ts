@@ -23,10 +23,10 @@ export const workChecks: readonly Check[] = [
       const { leader } = trial;
       const given = trial.assignment('slow', { ms: 1_000 });
       const begun = await leader.ask(trial.work({ assign: [given] }), PROBE_MS);
-      if (begun.kind !== 'reply') throw new Broken('it did not answer before it ran `slow`');
+      if (begun.kind !== 'reply') throw new Broken('it did not reply before it ran `slow`');
       for (let i = 0; i < PROBES; i += 1) {
         const outcome = await leader.ask(trial.probe(), PROBE_MS);
-        if (outcome.kind !== 'reply') throw new Broken('it did not answer while it ran `slow`');
+        if (outcome.kind !== 'reply') throw new Broken('it did not reply while it ran `slow`');
         await new Promise((resolve) => setTimeout(resolve, PROBE_MS / PROBES));
       }
       await trial.outcome(given);
@@ -71,7 +71,7 @@ export const workChecks: readonly Check[] = [
   },
   {
     id: 'K9',
-    rule: 'work for another incarnation is not answered, and not run',
+    rule: 'work for another incarnation gets no reply, and is not run',
     run: async (trial) => {
       await trial.joined();
       const given = trial.assignment('echo', 'for another');
@@ -134,7 +134,7 @@ export const workChecks: readonly Check[] = [
   },
   {
     id: 'K13',
-    rule: 'a report that is not answered is repeated, unchanged',
+    rule: 'a report that gets no reply is repeated, unchanged',
     run: async (trial) => {
       await trial.joined();
       trial.leader.manner.report = ({ reports }) => {

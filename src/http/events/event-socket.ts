@@ -183,7 +183,7 @@ class EventSockets {
     const mayBeFuture = index === Infinity && readReplica.restores + readReplica.state.restores.length === 0;
     endBefore(readReplica, mayBeFuture ? 0 : sequence, () => barrier(request)).then(
       (end) => (end === null ? stream.begin() : stream.closeAsRestored()),
-      () => this.#refuse(stream, 'this server has not read the ledger up to `since`, and no leader answers'),
+      () => this.#refuse(stream, 'this server has not read the ledger up to `since`, and no leader replies'),
     );
   }
 

@@ -282,7 +282,7 @@ export const metricList = {
   conclave_ballots_total: counter('fleet', 'Ballots cast'),
   conclave_vote_errors_total: counter(
     'fleet',
-    'Calls of a vote function that threw or gave an invalid answer',
+    'Calls of a vote function that threw or returned an invalid vote',
   ),
 
   conclave_ledger_sequence: gauge('fleet', 'Sequence of the latest entry that this server has read'),

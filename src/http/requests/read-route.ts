@@ -46,7 +46,7 @@ export function addView<L extends Exclude<QueryName, ItemQuery>>(
 /** Gives the parameters their names on the wire. Throws `INVALID` if the two names of the task type disagree. */
 function wireQueryOf({ task_type: type, ...others }: Record<string, unknown>): Record<string, unknown> {
   if (type !== undefined && (others['type'] ?? type) !== type)
-    throw invalidField('task_type', 'differs from type, which is the same filter: give only one');
+    throw invalidField('task_type', 'differs from type, which is the same filter: pass only one');
   return renameKeys(type === undefined ? others : { ...others, type }, camelCase);
 }
 

@@ -105,8 +105,8 @@ function awaiting(description: string, gives: JsonSchema, takesBatches = false):
       },
     }),
     response: {
-      200: answers('the answer', gives),
-      202: answers('it is stored, but the task has not answered in time', receipt),
+      200: answers('the reply', gives),
+      202: answers('it is stored, but the task has not replied in time', receipt),
       ...problems(404, 409, 422),
     },
   };

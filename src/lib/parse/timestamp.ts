@@ -67,7 +67,7 @@ function hintFor(text: string): string | undefined {
     return 'the offset has no sign; in a URL, "+" means a space, so write it as %2B';
   if (/^\d\d?[./-]\d\d?[./-]\d{2,4}\b/.test(text)) return 'the order of day and month is ambiguous';
   if (/^\d{16,}$/.test(text)) return 'microseconds and nanoseconds are not supported';
-  return /\d [A-Z]{3,5}$/.test(text) ? 'give the time zone as an offset, like +01:00' : undefined;
+  return /\d [A-Z]{3,5}$/.test(text) ? 'write the time zone as an offset, like +01:00' : undefined;
 }
 
 function notTimestamp(text: string, hint: string | undefined): ParseFailure {

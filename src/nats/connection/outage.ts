@@ -71,7 +71,7 @@ export function watchOutages(
         outage.begin();
         latest = null;
       } else if (type === 'reconnecting') {
-        if (latest === 'silence') outage.explain('away', `no server answers at ${nc.getServer()}`);
+        if (latest === 'silence') outage.explain('away', `no server responds at ${nc.getServer()}`);
         latest = 'silence';
       } else if (serverError?.kind === 'login') {
         outage.explain('refused', `${nc.getServer()} refused the credentials; check them`);

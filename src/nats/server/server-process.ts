@@ -32,7 +32,7 @@ export interface PrivateServerOptions {
   readonly binary?: string | undefined;
   /** Default: a free port, chosen by the server and kept across restarts. */
   readonly port?: number | undefined;
-  /** A given folder is kept on stop. Default: a new temporary folder, removed on stop or when this process ends. */
+  /** A folder that you pass is kept on stop. Default: a new temporary folder, removed on stop or when this process ends. */
   readonly storeDir?: string | undefined;
   /** True (default): fsync before every acknowledgement. False is faster and may lose acknowledged entries. */
   readonly syncAlways?: boolean | undefined;

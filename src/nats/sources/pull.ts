@@ -94,7 +94,7 @@ export class PullConsumer {
 
   #checkSilence(messages: readonly StreamMessage[]): void {
     if (this.#pull?.messages !== messages) return;
-    if (this.#pull.isSilent && !this.#bus.isCongested) this.close('its consumer does not answer');
+    if (this.#pull.isSilent && !this.#bus.isCongested) this.close('its consumer does not reply');
     else this.#pull.isSilent = true;
   }
 

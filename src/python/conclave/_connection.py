@@ -328,7 +328,7 @@ class Connection:
             if "permissions violation" in (trouble := str(self._trouble).lower()) and subject.lower() in trouble:
                 raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
             self.search.observe(subject, None)
-            raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
+            raise ConclaveError("TIMEOUT", f"no reply on {subject}: {error}") from None
         try:
             reply = self._reply_in(subject, exchange, Content(received.data, received.headers or {}))
         except ConclaveError as error:

@@ -16,7 +16,7 @@ _NEWER_FIELDS = frozenset({"where", "unindexed", "unfinished", "count", "sendMan
 
 
 class RecipientFilter(TypedDict, total=False):
-    """Selects the tasks that match every given field. A time is a `datetime`, or a text: `"1h"` is an hour ago."""
+    """Selects the tasks that match every field that you set. A time is a `datetime`, or text: `"1h"` is an hour ago."""
 
     #: A status such as `"failed"`, or `"open"` for each task that has not ended.
     status: str

@@ -110,7 +110,7 @@ class Unanswered(ConclaveException):
     """The recipient of a request has not replied, and no longer will."""
 
     def __init__(self, id: str, reason: str) -> None:
-        super().__init__(f"task {id} has not answered the request: {reason}")
+        super().__init__(f"task {id} has not replied to the request: {reason}")
         #: The recipient's id.
         self.id = id
         #: `completed`, `continued`, `cancelled`, `failed` or `skipped`.

@@ -41,7 +41,7 @@ from .schedules import Tick
 
 
 class WouldWait(BaseException):
-    """The handler waits for something that the test has not given. No `except Exception` hides this."""
+    """The handler waits for something that the test has not supplied. No `except Exception` hides this."""
 
 
 class FakeContext[P, R]:

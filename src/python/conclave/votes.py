@@ -51,7 +51,7 @@ class Proposal:
     time_left: timedelta
     #: On a panel, the capability for which the worker is asked.
     seat: str | None = None
-    #: On a panel, the answers to choose from, if there are any.
+    #: On a panel, the options to choose from, if there are any.
     choices: tuple[str, ...] | None = None
     #: The submitter of the task that waits or asks, if that is known.
     submitter: Submitter | None = None

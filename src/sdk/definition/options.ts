@@ -200,7 +200,7 @@ const rows = {
     check: (value, { approval }) =>
       flag(value) ??
       (value === true && typeof approval === 'function'
-        ? 'needs an approval that is no function, since a snapshot has no input to give it'
+        ? 'needs an approval that is no function, since a snapshot has no input to pass to it'
         : null),
   },
   inheritPlacement: { kinds: ['machine'], check: flag },

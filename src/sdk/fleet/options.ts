@@ -154,7 +154,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly ledgerBytesMax?: number | undefined;
   /**
-   * Where to place the ledger, if this agent creates it: in a named cluster, or on servers with all of the given tags. Default:
+   * Where to place the ledger, if this agent creates it: in a named cluster, or on servers with all of these tags. Default:
    * the cluster that this process is connected to.
    */
   readonly ledgerPlacement?:

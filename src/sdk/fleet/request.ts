@@ -34,7 +34,7 @@ export async function replyTo(
   options: WaitForOptions,
 ): Promise<PackedValue> {
   const text = (timeout: string): string =>
-    `${callee} did not answer within ${timeout}; the request is not withdrawn, and may be taken later`;
+    `${callee} did not reply within ${timeout}; the request is not withdrawn, and may be taken later`;
   const answer = await limitedWait(session, options, text, (signal, awaits) =>
     send().then((stored) => {
       awaits(stored.id);

@@ -42,7 +42,7 @@ type TypeField = 'type' | 'payload' | 'values' | 'machineVersion' | 'inputMarks'
 /** What the submitter of a task chooses, beside its type and payload. */
 export type TaskOptions = Omit<TaskInput, TypeField>;
 
-/** The options that the tasks of a type get unless their submitter gives others. */
+/** The options that the tasks of a type get unless their submitter sets others. */
 export type TaskDefaults = Omit<TaskOptions, 'approval'>;
 
 /** Filter and pagination for tasks. The default is the oldest 50. */

@@ -27,7 +27,7 @@ const schemaFields = {
   payload: one("of a task's payload, or a machine's input"),
   result: one("of a task's result"),
   messages: one("of a workflow's messages, or a machine's events"),
-  answers: byName('of the answer to each type of request'),
+  answers: byName('of the reply to each type of request'),
   methods: byName('of the argument of each method'),
   events: one('of the events that an actor emits'),
 } satisfies Record<keyof TypeSchemas, TSchema>;

@@ -53,7 +53,7 @@ export const LimitViewSchema = Closed({
   counts: Type.Optional(words(['tasks'], 'present if each start counts as one, whatever its cost')),
   since: Time('when it was last changed'),
   by: Nullable(Type.String(), 'who changed it; null if unknown'),
-  reason: Nullable(Type.String(), 'why; null if not given'),
+  reason: Nullable(Type.String(), 'why; null if not stated'),
   ...useFields,
   held: Count('pending tasks that the limit delays'),
   groups: Nullable(

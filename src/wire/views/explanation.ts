@@ -36,7 +36,7 @@ const ChanceSchema = Closed({
 const PeopleSchema = Closed({
   approve: Count('how many have approved'),
   approvals: Count('how many must'),
-  awaited: Texts('people who have not answered, and the missing members of teams in words'),
+  awaited: Texts('people who have not voted, and the missing members of teams in words'),
 });
 
 const BallotsSchema = Closed({

@@ -226,7 +226,7 @@ const VoteSchema = Closed({
   quorum: Type.Number(described('share of the weight that must take part')),
   tally: TallySchema,
   needs: Type.Optional(Count('for a panel, how many seats must approve')),
-  outsiders: Texts('external voters and people who have not answered, at most 100'),
+  outsiders: Texts('external voters and people who have not voted, at most 100'),
 });
 
 /** Related lines, such as a leader's death and what followed. */

@@ -259,7 +259,7 @@ const taskFields = {
   canRetryNow: Type.Optional(Flag('it is in backoff, which a retry with `now` would end')),
   type: Text('task type, which selects the handler'),
   priority: Type.Integer({ minimum: 1, maximum: 10, description: '10 goes first' }),
-  target: Nullable(Type.String(), 'free text given at submission'),
+  target: Nullable(Type.String(), 'free text that the submitter set'),
   payload: Type.Unknown({ description: 'input for the handler' }),
   requiredCapabilities: Texts('capabilities that an agent must have'),
   maxRetries: Count('maximum number of retries after a failure'),
@@ -363,7 +363,7 @@ const PeopleSchema = Closed({
     'approvals required, of named people and members together; one rejection ends the proposal',
   ),
   approve: Count('how many approvals count; that of the verified submitter or the sender alone does not'),
-  awaited: Texts('people who have not answered, while answers are needed'),
+  awaited: Texts('people who have not voted, while ballots are needed'),
   awaitedMembers: Type.Optional(Count('with teams: how many more members must approve')),
   ballots: BallotsSchema('ballots of the people'),
 });
@@ -406,7 +406,7 @@ export const ProposalViewSchema = Closed({
   proposer: Text('who proposed it'),
   status: words(
     proposalStatuses,
-    'open until decided; expired: no quorum, or no answer from people, by the deadline; withdrawn: its task was cancelled, expired or no longer waits for it',
+    'open until decided; expired: no quorum, or no ballot from people, by the deadline; withdrawn: its task was cancelled, expired or no longer waits for it',
   ),
   approved: Flag('whether it was approved'),
   quorum: Type.Number(described("share of the electorate's weight that must take part, 0–1")),
@@ -464,9 +464,9 @@ export const AgentViewSchema = Closed({
   suspicion: Nullable(
     words(
       suspicions,
-      'beats: its heartbeats are late; inbox: it sends heartbeats but does not answer messages',
+      'beats: its heartbeats are late; inbox: it sends heartbeats but does not reply to messages',
     ),
-    'why it is suspect: its heartbeats are late (beats), or it does not answer messages (inbox); otherwise null',
+    'why it is suspect: its heartbeats are late (beats), or it does not reply to messages (inbox); otherwise null',
   ),
   incarnation: Text('identifies one run of its process'),
   capabilities: Texts('capabilities of the agent'),

@@ -56,7 +56,7 @@ export const undoMistakes = {
   undeclared: (what: string, pending: readonly string[]): string =>
     `${what} follows ${listOf(pending)}, which can be undone; give it an undo, or undo: false if it needs none, or commits: true if it is the point of no return`,
   uncommitted: (pending: readonly string[]): string =>
-    `the handler returns while it has the undos of ${listOf(pending)}; give commits: true to the step that is the point of no return, or await commit() or undoAll() first`,
+    `the handler returns while it has the undos of ${listOf(pending)}; set commits: true on the step that is the point of no return, or await commit() or undoAll() first`,
 };
 
 /** Undefined if the options declare nothing. Throws `INVALID`. */
