@@ -22,22 +22,62 @@ const configurationKeys: Elsewhere = {
   nameOf: (option) => keyOfOption.get(option),
 };
 
-const elsewhere: Readonly<Record<string, Elsewhere>> = {
-  agent: configurationKeys,
-  serve: configurationKeys,
-  submit: {
-    introduction: 'These options set [task options](sdk/client.md#a-task-to-submit)',
-    nameOf: (option) => {
-      const field = optionFieldsFor('command').find(({ flag }) => flag === flagOf(option));
-      return field?.part === undefined ? field?.option : `${field.option}.${field.part}`;
+/** `flags` has each flag, followed by its name in the SDK's section unless the flag spells that name. */
+function inSdk(what: string, anchor: string, flags: string, note = ''): Elsewhere {
+  const names = new Map(flags.split(' ').map((each) => [each.replace(/:.*/, ''), each.replace(/.*:/, '')]));
+  return {
+    introduction: `These are [${what}](sdk/client.md#${anchor})${note}`,
+    nameOf: (option) => names.get(flagOf(option)),
+  };
+}
+
+const voters = inSdk(
+  'the options of a proposal',
+  'a-proposal',
+  'person:people team:teams approvals agents panel needs distinct',
+);
+
+const elsewhere: Readonly<Record<string, readonly Elsewhere[]>> = {
+  agent: [configurationKeys],
+  up: [configurationKeys],
+  init: [configurationKeys],
+  serve: [configurationKeys],
+  output: [inSdk('the options of `output`', 'options-of-output', 'after chain descendants')],
+  retry: [
+    inSdk('options of `retry`', 'options-of-retry', 'finish fresh from only skip call', ', and need an id'),
+  ],
+  cancel: [
+    inSdk(
+      'options of a bulk change',
+      'options-of-cancelmany-retrymany-and-deletemany',
+      'before skip-unindexed cleanup',
+    ),
+  ],
+  request: [inSdk('options of `send`', 'options-of-send', 'or-start once key:idempotencyKey')],
+  send: [inSdk('options of `send`', 'options-of-send', 'delay every reminder')],
+  'send-many': [inSdk('options of `sendMany`', 'options-of-sendmany', 'key:idempotencyKey limit dry-run')],
+  propose: [inSdk('options of a proposal', 'a-proposal', 'description weighting choice:choices proposer')],
+  schedule: [
+    inSdk('the fields of a schedule', 'schedule', 'cron timezone every:everyMs overlap late:lateMs'),
+  ],
+  submit: [
+    {
+      introduction: 'These options set [task options](sdk/client.md#a-task-to-submit)',
+      nameOf: (option) => {
+        const field = optionFieldsFor('command').find(({ flag }) => flag === flagOf(option));
+        return field?.part === undefined ? field?.option : `${field.option}.${field.part}`;
+      },
     },
-  },
-  tasks: {
-    introduction: 'These options are fields of the [task filter](sdk/client.md#task-filter)',
-    // The command has a syntax of its own for `where`.
-    nameOf: (option) =>
-      taskFilterNames.find((name) => name !== 'where' && kebabCase(name) === flagOf(option)),
-  },
+    voters,
+  ],
+  tasks: [
+    {
+      introduction: 'These options are fields of the [task filter](sdk/client.md#task-filter)',
+      // The command has a syntax of its own for `where`.
+      nameOf: (option) =>
+        taskFilterNames.find((name) => name !== 'where' && kebabCase(name) === flagOf(option)),
+    },
+  ],
 };
 
 export function commandReference(): string {
@@ -77,10 +117,12 @@ function exitCodeRows(): string[] {
 /** Adds the command's options to `listed`. */
 function sectionOf(command: Command, listed: Map<string, string[]>): string[] {
   const options = command.options.filter((option) => isUngrouped(option) && !option.hidden);
-  const other = elsewhere[command.name()];
-  const described = options.filter((option) => !isReason(option));
+  const others = elsewhere[command.name()] ?? [];
+  const described = options.filter((option) => !isInIntroduction(option));
   const all = described.map(optionItem);
-  const own = described.filter((option) => other?.nameOf(option) === undefined).map(optionItem);
+  const own = described
+    .filter((option) => others.every(({ nameOf }) => nameOf(option) === undefined))
+    .map(optionItem);
   const [like] = [...listed]
     .map(([name, items]) => ({ name, items, shared: items.filter((item) => all.includes(item)) }))
     .filter(({ shared }) => shared.length >= SHARED_MIN)
@@ -91,14 +133,14 @@ function sectionOf(command: Command, listed: Map<string, string[]>): string[] {
     .map((argument) => `- \`${placeholderOf(argument)}\`: ${prose(argument.description)}`);
   const usage = [
     ...command.registeredArguments.map(placeholderOf),
-    ...options.filter(isReason).map(({ flags }) => `[${flags}]`),
+    ...options.filter(isInIntroduction).map(({ flags, mandatory }) => (mandatory ? flags : `[${flags}]`)),
   ];
   return [
     `### ${command.name()}`,
     usage.length === 0 ? '' : `\`${command.name()} ${usage.join(' ')}\``,
     `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.`,
     [...positionals, ...own.filter((item) => like?.shared.includes(item) !== true)].join('\n'),
-    other === undefined ? '' : linkedOptions(options, other),
+    ...others.map((other) => linkedOptions(options, other)),
     like === undefined ? '' : referenceTo(like.name, like.items, like.shared),
   ].filter((block) => block !== '');
 }
@@ -110,24 +152,26 @@ function placeholderOf(argument: Argument): string {
 
 /** The page's introduction explains a task's id, and the other descriptions only repeat the argument's name. */
 function isEvident({ description }: Argument): boolean {
-  return /^(task id, or the name of a task|(name|type) of (the|a) \w+|(the )?(task|proposal) type|proposal id)$/.test(
+  return /^(task id, or the name of a task|task type, which selects the handler|id of the proposal|(name|type) of (the|a) \w+|(the )?(task|proposal) type|proposal id)$/.test(
     description,
   );
 }
 
 /** The page's introduction explains this option. */
-function isReason({ long, description }: Option): boolean {
-  return long === '--reason' && description.endsWith('in the ledger');
+function isInIntroduction({ long, description }: Option): boolean {
+  return /^--(reason .*in the ledger|type .*pass it with --name instead of an id|name with --type: the name of the task|message JSON, @file)/.test(
+    `${long} ${description}`,
+  );
 }
 
-/** Lists the options that another page describes, each with its name there unless the flag spells it. */
+/** Lists the options that another page describes, each with its name there unless the flag spells it, apart from a section or a unit. */
 function linkedOptions(options: readonly Option[], { introduction, nameOf }: Elsewhere): string {
   const items = options.flatMap((option) => {
     const name = nameOf(option);
     if (name === undefined) return [];
-    return `\`${syntaxOf(option)}\`${kebabCase(name) === flagOf(option) ? '' : ` (\`${name}\`)`}`;
+    return `\`${syntaxOf(option)}\`${kebabCase(name.replace(/^(agent|http|nats|up)\.|Ms$/g, '')) === flagOf(option) ? '' : ` (\`${name}\`)`}`;
   });
-  return `${introduction}: ${items.join(', ')}.`;
+  return items.length === 0 ? '' : `${introduction}: ${items.join(', ')}.`;
 }
 
 function flagOf(option: Option): string {

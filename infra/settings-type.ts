@@ -1,4 +1,4 @@
-/** Generates the type of the settings, whose doc comments an editor shows, and their tables in the manual. `make docs` writes them. */
+/** Generates the type of the settings, whose doc comments an editor shows, and their lists in the manual. `make docs` writes them. */
 import { settingNotes, userSettings } from '../src/domain/settings/setting-notes.ts';
 import { defaultSettings, type Settings } from '../src/domain/settings/settings.ts';
 import { isFleetSetting } from '../src/domain/settings/stored-settings.ts';
@@ -21,33 +21,41 @@ export function settingsTypeSource(): string {
 }
 
 /** The sections of docs/reference/limits.md that follow the introduction to the settings. */
-export function userSettingsTables(): string {
+export function userSettingsLists(): string {
   return Object.entries(userSettings)
-    .map(([title, names]) => `### ${title}\n\n${tableOf(names)}\n`)
+    .map(([title, names]) => `### ${title}\n\n${listOf(names)}\n`)
     .join('\n');
 }
 
-/** The table of docs/internals/settings.md. */
-export function otherSettingsTable(): string {
+/** The list of docs/internals/settings.md. */
+export function otherSettingsList(): string {
   const listed = Object.values(userSettings).flat();
-  return tableOf(
-    (Object.keys(defaultSettings) as (keyof Settings)[]).filter((name) => !listed.includes(name)),
-  );
+  const names = (Object.keys(defaultSettings) as (keyof Settings)[]).filter((name) => !listed.includes(name));
+  return names
+    .map((name) => `- \`${name}\`: ${listedAmountOf(name)}${isFleetSetting(name) ? '' : ', per process'}`)
+    .join('\n');
 }
 
-function tableOf(names: readonly (keyof Settings)[]): string {
-  const rows = names.map((name) => {
+function listOf(names: readonly (keyof Settings)[]): string {
+  const items = names.map((name) => {
     const { reason } = settingNotes[name];
     const meaning = isFleetSetting(name) ? reason : `**Per process.** ${reason}`;
-    return `| \`${name}\` | ${amountOf(name)} | ${meaning} |`;
+    return `- **\`${name}\`** (${listedAmountOf(name)}): ${meaning}`;
   });
-  return ['| setting | default | meaning |', '| - | - | - |', ...rows].join('\n');
+  return items.join('\n');
 }
 
 function amountOf(name: keyof Settings): string {
   const { unit } = settingNotes[name];
   const value = defaultSettings[name].toLocaleString('en-US');
   return ['share', 'score', 'format', 'switch'].includes(unit) ? value : `${value} ${unit}`;
+}
+
+/** A list shows the amount beside the name, so it leaves out a unit that the name states. */
+function listedAmountOf(name: keyof Settings): string {
+  const words = name.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
+  const { unit } = settingNotes[name];
+  return words.includes(unit) ? amountOf(name).replace(` ${unit}`, '') : amountOf(name);
 }
 
 function commentOf(text: string): string {

@@ -69,16 +69,31 @@ INTERNAL = {
     "FakeContext": "write set_progress set_index save before_successor refuse perform",
     "Handler": "*",
 }
-#: Classes whose fields are those of a section of the SDK's page on clients: its heading, and the fields that differ.
+#: Classes and functions whose fields or parameters are those of a section of the SDK's reference: its page, its
+#: heading, and the names that differ.
 _LIKE_TYPESCRIPT = {
-    "ConnectOptions": ("Options of connectFleet", "creds nkey encryption_keys"),
-    "TaskOptions": ("A task to submit", "backoff daemon run_at"),
-    "ScheduleOptions": ("Schedule", ""),
-    "RecipientFilter": ("Task filter", "where"),
-    "TaskFilter": ("Task filter", ""),
-    "SendManyOptions": ("Options of sendMany", ""),
-    "ProposalOptions": ("A proposal", "proposer choices"),
+    "ConnectOptions": ("client", "Options of connectFleet", "creds nkey encryption_keys"),
+    "TaskOptions": ("client", "A task to submit", "backoff daemon run_at"),
+    "ScheduleOptions": ("client", "Schedule", ""),
+    "RecipientFilter": ("client", "Task filter", "where"),
+    "CountFilter": ("client", "Task filter", ""),
+    "TaskFilter": ("client", "Task filter", ""),
+    "SendManyOptions": ("client", "Options of sendMany", ""),
+    "ProposalOptions": ("client", "A proposal", "proposer choices"),
+    "Run.cancel": ("client", "Options of cancel", "force"),
+    "Run.retry": ("client", "Options of retry", "now"),
+    "Tick": ("client", "Tick", "at"),
+    "TaskList": ("views", "TaskPage", ""),
+    "TaskCount": ("views", "TaskPage", "total groups"),
+    "SentMany": ("views", "SendManyResult", ""),
+    "StepOptions": ("tasks", "Options of step", "retries backoff at_most_once"),
+    "FailedTask": ("tasks", "Argument of onFailure", "payload error payload_version"),
+    "TaskInfo": ("tasks", "Handler argument: task", ""),
+    "App.workflow": ("tasks", "Options of defineWorkflow", "index cleanup"),
+    "Worker": ("agents", "Options of joinFleet", "id slots max_silence"),
 }
+#: Descriptions that only repeat the name of their field.
+_EVIDENT = re.compile(r"(The (task|proposal|agent|recipient)'s id|The name of the step)\.")
 #: The modules from which users import, besides `conclave`.
 _OWN_IMPORTS = ("blocking", "testing")
 #: By heading, the module that has the flags.
@@ -154,17 +169,19 @@ class _Writer:
     def link(self, heading: str, folder: str = "") -> str:
         return f"[`{heading}`]({folder}{self.entries[heading].page}.md#{heading.lower().replace('.', '')})"
 
-    def _type(self, annotation: ast.expr) -> str:
-        """As code, or as a link if it names one entry and nothing else."""
+    def _type(self, annotation: ast.expr, is_parameter: bool = False) -> str:
+        """As code, or as a link if it names just one entry. The signature shows that a parameter may be None."""
         text = re.sub(r"\w*Options\[(\w+)\]|UndoOption\[\w+\]", lambda found: found[0].split("[")[0], _code(annotation))
         bare = text.removesuffix(" | None")
-        return self.link(bare) if bare in self.entries else f"`{text}`"
+        return self.link(bare) if bare in self.entries else f"`{bare if is_parameter else text}`"
 
-    def _item(self, name: str, annotation: ast.expr | None, text: str | None, owner: str) -> str:
+    def _item(
+        self, name: str, annotation: ast.expr | None, text: str | None, owner: str, is_parameter: bool = False
+    ) -> str:
         if not text:
             raise ValueError(f"{name} of {owner} has no description")
         is_telling = annotation is not None and _code(annotation) not in ("Any", "object")
-        return f"- **`{name}`**{f' ({self._type(annotation)})' if is_telling else ''}: {text}"
+        return f"- **`{name}`**{f' ({self._type(annotation, is_parameter)})' if is_telling else ''}: {text}"
 
     def section(self, entry: _Entry) -> Iterator[str]:
         node, heading, self._page = entry.node, entry.heading, entry.page
@@ -180,9 +197,10 @@ class _Writer:
     def _class(self, module: _Module, node: ast.ClassDef, heading: str) -> Iterator[str]:
         yield _required(ast.get_docstring(node), heading)
         bases = [_code(each).split("[")[0] for each in node.bases]
-        if links := [self.link(each) for each in bases if each in self.entries]:
+        # Its own description says that it is the base of all.
+        if links := [self.link(each) for each in bases if each in self.entries and each != "ConclaveException"]:
             is_options = any(each.arg == "total" for each in node.keywords)
-            yield f"{'It also has the fields of' if is_options else 'Extends'} {' and '.join(links)}."
+            yield f"{'Also the fields of' if is_options else 'Extends'} {' and '.join(links)}."
         if (internal := INTERNAL.get(node.name, "").split()) == ["*"]:
             return
         body = [*(each for base in bases if base.startswith("_") for each in module.nodes[base].body), *node.body]
@@ -193,10 +211,9 @@ class _Writer:
             if ast.get_docstring(constructor):
                 yield from self._function(constructor, heading)
         public = {name: each for name, each in members.items() if name and name[0] != "_" and name not in internal}
-        fields, methods, linked = [], [], []
-        section, differing = _LIKE_TYPESCRIPT.get(heading, ("", ""))
+        fields, methods, linked, bare = [], [], [], []
         for name, each in public.items():
-            if section and name not in differing.split() and _is_in_section(name, section):
+            if not constructor and _is_like_typescript(name, heading):
                 _required(module.comment_of(each), f"{heading}.{name}")
                 linked.append(f"`{name}` ({self._type(each.annotation)})")
             elif _has_decorator(each, "property"):
@@ -204,14 +221,19 @@ class _Writer:
                     self._item(name, each.returns, " ".join((ast.get_docstring(each) or "").split()), heading)
                 )
             elif isinstance(each, ast.Assign | ast.AnnAssign):
-                fields.append(self._item(name, getattr(each, "annotation", None), module.comment_of(each), heading))
+                item = self._item(name, getattr(each, "annotation", None), module.comment_of(each), heading)
+                if _EVIDENT.fullmatch(module.comment_of(each)):
+                    bare.append(item[2:].partition(": ")[0])
+                else:
+                    fields.append(item)
             else:
                 methods += [f"### {node.name}.{name}", *self._function(each, f"{node.name}.{name}")]
+        if bare:
+            fields.insert(0, f"- {', '.join(bare)}")
         if fields and constructor:
             yield "Attributes:"
         yield "\n".join(fields)
-        if linked:
-            yield f"As [in TypeScript](../sdk/client.md#{section.lower().replace(' ', '-')}): {', '.join(linked)}."
+        yield _link_to_typescript(linked, heading)
         yield from methods
 
     def _function(self, node: _Function, heading: str) -> Iterator[str]:
@@ -222,12 +244,14 @@ class _Writer:
             signature = _signature(node, heading)
             yield f"```python\n{signature}\n```" if "\n" in signature else f"`{signature}`"
         yield text
-        arguments, items, repeated = node.args, [], {}
+        arguments, items, repeated, linked = node.args, [], {}, []
         here = f"[`{heading}`]({self._page}.md#{heading.lower().replace('.', '')})"
         for each in [*arguments.posonlyargs, *arguments.args, *arguments.kwonlyargs]:
             if each.arg in described or each in arguments.kwonlyargs:
-                item = self._item(each.arg, each.annotation, described.pop(each.arg, None), heading)
-                if (first := self._first_with.setdefault(item, here)) == here:
+                item = self._item(each.arg, each.annotation, described.pop(each.arg, None), heading, is_parameter=True)
+                if _is_like_typescript(each.arg, heading):
+                    linked.append(f"`{each.arg}` ({self._type(each.annotation, is_parameter=True)})")
+                elif (first := self._first_with.setdefault(item, here)) == here:
                     items.append(item)
                 else:
                     repeated.setdefault(first, []).append(f"**`{each.arg}`**")
@@ -235,8 +259,9 @@ class _Writer:
         if described:
             raise ValueError(f"{heading} has no parameter {', '.join(described)}")
         if arguments.kwarg and (unpacked := re.match(r"Unpack\[(\w+)", _code(arguments.kwarg.annotation))):
-            items.append(f"- **`**{arguments.kwarg.arg}`**: See {self.link(unpacked[1])}.")
+            items.append(f"- **`**{arguments.kwarg.arg}`**: {self.link(unpacked[1])}")
         yield "\n".join(items)
+        yield _link_to_typescript(linked, heading)
         if example := self.examples.pop(heading, None):
             yield f"```python\n{example}\n```"
 
@@ -245,12 +270,22 @@ def _code(node: ast.AST) -> str:
     return ast.unparse(node).replace("'", '"')
 
 
-def _is_in_section(name: str, section: str) -> bool:
-    """Whether the SDK's page on clients lists the field in that section, under its name in TypeScript."""
-    page = (ROOT / "docs/reference/sdk/client.md").read_text()
-    text = page.split(f"\n## {section}\n")[1].split("\n## ")[0]
+def _is_like_typescript(name: str, heading: str) -> bool:
+    """Whether the entry's section of the SDK's reference describes the field, under its name in TypeScript."""
+    if heading not in _LIKE_TYPESCRIPT:
+        return False
+    page, section, differing = _LIKE_TYPESCRIPT[heading]
+    text = (ROOT / f"docs/reference/sdk/{page}.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
     camel = re.sub(r"_(\w)", lambda found: found[1].upper(), name)
-    return re.search(rf"^- \*\*`{camel}(Ms)?\??`", text, re.M) is not None
+    return name not in differing.split() and re.search(rf"^- \*\*`{camel}(Ms)?\??`", text, re.M) is not None
+
+
+def _link_to_typescript(fields: list[str], heading: str) -> str:
+    if not fields:
+        return ""
+    page, section, _ = _LIKE_TYPESCRIPT[heading]
+    anchor = section.lower().replace(":", "").replace(" ", "-")
+    return f"As [in TypeScript](../sdk/{page}.md#{anchor}): {', '.join(fields)}."
 
 
 def _has_decorator(node: ast.stmt, end: str) -> bool:
@@ -296,7 +331,7 @@ def pages() -> dict[Path, str]:
     written, index = {}, []
     for page, (title, _) in CONTENTS.items():
         entries = [each for each in writer.entries.values() if each.page == page]
-        blocks = [f"# Python: {title}", "Part of [the reference of the Python package](../python.md)."]
+        blocks = [f"# Python: {title}", "[Index](../python.md)."]
         blocks += (block for each in entries for block in writer.section(each))
         written[folder / f"python/{page}.md"] = blocks
         links = ", ".join(writer.link(each.heading, "python/") for each in entries)

@@ -8,8 +8,9 @@ export function paragraphs(...blocks: readonly string[]): string {
   return blocks.filter((block) => block !== '').join('\n\n');
 }
 
-/** The types that a field's meaning implies. */
-const evident = /^(string(\[])?|number|boolean|unknown|AbortSignal)( \| (null|undefined))?$/;
+/** The types that a field's meaning implies, or whose name only repeats that of the field. */
+const evident =
+  /^(string(\[])?|number|boolean|unknown|AbortSignal|State|Methods|Payload|Input|Message|Answers|Values|Migrate|IndexFunctions|ErrorClasses|StepDefaults|DaemonOption|TemporalNamespace)( \| (null|undefined))?$/;
 
 /** It leaves out the fields that no program should set. Fields with neither a type nor a comment share the first line. */
 export function fieldList(fields: readonly (readonly [string, readonly MemberDeclaration[]])[]): string {

@@ -6,7 +6,7 @@ import { aliasCode, plainText, typeCode } from './type-text.ts';
 
 /** The types that a program fills in or calls, and whose fields are therefore listed. */
 const withFields =
-  /^(?!Reminder).*Options$|^(Approval|AskResult|Fake\w+|HttpServer|JudgedProposal|MintedToken|Pace|PrivateServer|Submitter|SimulatedUserStream|TokenEntry|ToolStep)$/;
+  /^(?!(Repeating)?Reminder).*Options$|^(Approval|AskResult|Fake\w+|HttpServer|JudgedProposal|MintedToken|Pace|PrivateServer|Submitter|SimulatedUserStream|TokenEntry|ToolStep)$/;
 /** The other types of `conclave/testing` are the insides of a simulation. */
 const ofTests = /^(Fake\w+|Pace|SimulatedUserStream|TroubleOptions)$/;
 
@@ -42,12 +42,12 @@ function descriptionOf({ name, node }: (typeof exportedTypes)[number]): string {
   // Of a type that only combines others, the name says as much as its comment.
   if (members.length === 0 && (alias === undefined || /^(Omit|Pick|Exclude)<| & /.test(plainText(alias))))
     return '';
+  // The guide to deployments has a table of these.
+  if (name === 'ReplayVerdict')
+    return `${inline(alias ?? [])}. See [the verdicts](../../guides/versions.md#check-before-you-deploy).`;
   // An editor shows the rest of a comment.
-  const doc =
-    withFields.test(name) || docOf(node).startsWith('- ')
-      ? docOf(node)
-      : docOf(node).replace(/(?<=\.)\s+[A-Z].*/s, '');
-  const summary = `${alias === undefined ? '' : `${inline(alias)}. `}${doc.replace(/^- /, '\n- ').replaceAll('\n', '\n  ')}`;
+  const doc = withFields.test(name) ? docOf(node) : docOf(node).replace(/(?<=\.)\s+[A-Z].*/s, '');
+  const summary = `${alias === undefined ? '' : `${inline(alias)}. `}${doc.replaceAll('\n', '\n  ')}`;
   if (!withFields.test(name)) return summary.trim();
   const bases = basesOf(node).map((base) => inline(typeCode(base)));
   const fields = fieldList(members).replaceAll(/^-/gm, '  -');

@@ -18,6 +18,7 @@ import {
 import { anchorOf, inline } from './links.ts';
 import { otherTypesPage } from './other-types.ts';
 import { parametersCode, plainText, typeCode } from './type-text.ts';
+import { withoutRepeats } from './repeats.ts';
 import { viewsPage } from './views.ts';
 
 /** Maps each file of docs/reference/sdk to its Markdown. Throws if a doc comment is missing. */
@@ -25,19 +26,21 @@ export function sdkPages(): Map<string, string> {
   const pages = new Map(referencePages.map((page) => [page.file, pageText(page)]));
   pages.set('views.md', viewsPage());
   pages.set('types.md', otherTypesPage());
-  return new Map([...pages].map(([file, text]) => [file, `${text.replaceAll(`](${file}#`, '](#')}\n`]));
+  return new Map(
+    [...withoutRepeats(pages)].map(([file, text]) => [file, `${text.replaceAll(`](${file}#`, '](#')}\n`]),
+  );
 }
 
-/** The table of pages in docs/reference/sdk.md. */
+/** The list of pages in docs/reference/sdk.md. */
 export function sdkIndex(): string {
   const rows = referencePages.map(({ file, title, entryPoint, sections }) => {
     const names = sections.flatMap(({ heading, functions = [], types = [] }) =>
       types[0] === heading ? [heading] : functions,
     );
     const links = names.map((name) => `[\`${name}\`](sdk/${file}#${anchorOf(name)})`);
-    return `| \`${entryPoint}\` | [${title}](sdk/${file}) | ${links.join(', ')} |`;
+    return `- [${title}](sdk/${file})${entryPoint === 'conclave' ? '' : `, from \`${entryPoint}\``}: ${links.join(', ')}`;
   });
-  return ['| entry point | page | main exports |', '| - | - | - |', ...rows].join('\n');
+  return rows.join('\n');
 }
 
 function pageText({ title, entryPoint, about, sections }: ReferencePage): string {
@@ -63,7 +66,7 @@ function sectionText(section: ReferenceSection, entryPoint: string): string {
     `## ${heading}`,
     ...types.filter(ts.isClassDeclaration).map(classText),
     // A comment such as "The options of `defineTask`." only repeats the heading.
-    `${namesOf(types, heading)} ${about.replace(/^The options of [^.]*`\.$/, '')}`.trim(),
+    `${namesOf(types, heading)} ${about.replace(/^(The o|O)ptions of [^.]*`\.$|^The argument of a step's function\.$/, '')}`.trim(),
     fieldList(fields),
     ...functions.map((name) => {
       const all = exportOf(entryPoint, name).declarations ?? [];

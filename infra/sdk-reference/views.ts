@@ -25,19 +25,11 @@ const viewsByFields = new Map(
 );
 
 const previewFields = Object.keys(PreviewSchema.properties).join();
-const fillers = new Set([
-  'of',
-  'the',
-  'it',
-  'its',
-  'was',
-  'when',
-  'who',
-  'whether',
-  'task',
-  'in',
-  'milliseconds',
-]);
+const fillers = new Set(
+  'a at began by did has how id if in is it its long many name number of overall ran that the task was what when whether who why'.split(
+    ' ',
+  ),
+);
 
 export function viewsPage(): string {
   return paragraphs(
@@ -74,7 +66,7 @@ function schemaList({ name: view, without = [] }: View, schema: Schema): string 
 }
 
 function isEvident(description: string, names: string): boolean {
-  const words = description.toLowerCase().split(' ');
+  const words = withoutImplied(description).toLowerCase().split(' ');
   return words.every((word) => fillers.has(word) || names.toLowerCase().includes(word));
 }
 
@@ -103,10 +95,16 @@ function labelOf(name: string, owner: Schema): string {
   return owner.required?.includes(name) === true ? name : `${name}?`;
 }
 
-/** A schema's description is a phrase in plain text. A field's `?` says already that it may be absent. */
-function sentenceOf(description: string): string {
+/** Leaves out what the page's introduction says of all fields: their units, and that they are absent where they do not apply. */
+function withoutImplied(description: string): string {
   return description
-    .replace(/; absent if (there are none|there were none|none|unknown|it is empty)$/, '')
+    .replace(/; absent (if (there (are|is|were) none|none( does)?|unknown|it is empty)|before that)$/, '')
+    .replace(/(,| in|, in) milliseconds\b(?! since)/, '');
+}
+
+/** A schema's description is a phrase in plain text. */
+function sentenceOf(description: string): string {
+  return withoutImplied(description)
     .replaceAll(/`[^`]*`|[*<]/g, (found) => (found.startsWith('`') ? found : `\\${found}`))
     .replace(/^[a-z](?!\w*[A-Z:])/, (letter) => letter.toUpperCase())
     .replace(/\.?$/, '.');

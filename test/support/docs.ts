@@ -25,6 +25,16 @@ export function tableRows(text: string): string[][] {
     );
 }
 
+/** The list items that define a term in bold code, with any note in parentheses before the colon. */
+export function definitions(text: string): { term: string; note: string | null; text: string }[] {
+  const items = text.replaceAll(/\n +/g, ' ').matchAll(/^- \*\*`([^`]+)`\*\*(?: \((.*?)\))?: (.*)$/gm);
+  return [...items].map(([, term = '', note = null, words = '']) => ({
+    term,
+    note,
+    text: words.replaceAll('\\', ''),
+  }));
+}
+
 /** The word of a cell that is code; null when it is something else. */
 export function codeIn(cell: string | undefined): string | null {
   return /^`([^`]+)`$/.exec(cell ?? '')?.[1] ?? null;

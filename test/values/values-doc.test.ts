@@ -1,6 +1,6 @@
 /**
  * Sends every kind of value along every way of a simulated fleet. `recorded.txt` has what arrives and what the ledger stores, which
- * earlier and later releases must read. The tables of docs/reference/values.md are made from what arrives.
+ * earlier and later releases must read. The table and the list of docs/reference/values.md are made from what arrives.
  */
 import { types } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { samples } from './support/samples.ts';
 import { waysFor } from './support/ways.ts';
 import { laidOut, textOf } from '../support/docs.ts';
 import { kinds } from '../../src/values/kinds.ts';
-import { tablesOf } from './support/tables.ts';
+import { valuesText } from './support/tables.ts';
 
 const probe = {};
 const ways = waysFor(probe);
@@ -70,9 +70,8 @@ test('every row of the table of kinds has a sample', () => {
   expect(unused.map(({ name }) => name)).toEqual([]);
 });
 
-test('the reference has these tables', async () => {
+test('the reference says what arrives', async () => {
   const path = 'docs/reference/values.md';
-  const tables = tablesOf(ways, outcomes);
-  const page = textOf(path).replaceAll(/(?:^\|.*\n)+/gm, (table) => tables.shift() ?? table);
+  const page = textOf(path).replace(/^\| kind of value.*?(?=\n\n## )/ms, () => valuesText(ways, outcomes));
   await expect(await laidOut(page)).toMatchFileSnapshot(`../../${path}`);
 });

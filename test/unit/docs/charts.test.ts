@@ -8,7 +8,14 @@ import { blocksByHeading, root, textOf } from '../../support/docs.ts';
 
 const path = 'docs/internals/charts.md';
 const drawings = new Map(
-  Object.entries(charts).map(([name, machine]) => [name, mermaidOf(ownChartOf(machine))]),
+  Object.entries(charts)
+    .filter(([name]) => name !== 'agent' && name !== 'coordinator')
+    .map(([name, machine]) => [
+      name,
+      // Mermaid labels a state with its id, so a top-level state of that name needs no declaration.
+      // The notes repeat the descriptions in the source, which `conclave graph` and the console show.
+      mermaidOf(ownChartOf(machine)).replaceAll(/^ {2}(?:state "(\w+)" as \1|note [^]*?end note)\n/gm, ''),
+    ]),
 );
 
 if (process.env['UPDATE_DOCS'] !== undefined) {

@@ -1,4 +1,4 @@
-/** docs/reference/configuration.md says what the keys are, and its example is right. */
+/** docs/reference/configuration.md lists the keys, and its example is right. `make docs` regenerates the list. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,20 +6,33 @@ import { expect, test } from 'vitest';
 import { configurationOf } from '../../../src/cli/config/configuration.ts';
 import { keyAt, keyPaths, variablesOf, type KeyPath } from '../../../src/cli/config/keys.ts';
 import { layersOfFile } from '../../../src/cli/config/layers.ts';
-import { blocksByHeading, tableRows, textOf } from '../../support/docs.ts';
+import { blocksByHeading, laidOut, root, textOf } from '../../support/docs.ts';
 
-const text = textOf('docs/reference/configuration.md');
+const page = 'docs/reference/configuration.md';
+const text = textOf(page);
 
-test('the page documents exactly the existing keys', () => {
-  const documented = tableRows(text).filter((row) => row.length === 5);
-  const expected = keyPaths.filter((path) => !path.startsWith('settings.')).map(rowOf);
-  expect(documented).toEqual(expected);
+test('the page documents exactly the existing keys', async () => {
+  const items = keyPaths.filter((path) => !path.startsWith('settings.')).map(itemOf);
+  const current = text.replace(/(?<=\n## Keys\n\n(?:.+\n)+\n)- [^]*?(?=\n\n)/, () => items.join('\n'));
+  await expect(await laidOut(current)).toMatchFileSnapshot(join(root, page));
 });
 
-function rowOf(path: KeyPath): string[] {
+/** The SDK's reference describes these keys, as the page says. */
+const ofServer = /^http\.(proxy\.|\w*(equestsPerSecond|StreamShare)$)/;
+
+function itemOf(path: KeyPath): string {
   const { shape, reason } = keyAt(path);
   const variables = variablesOf(path).map(({ variable }) => `\`${variable}\``);
-  return [`\`${path}\``, shape.allowed, defaultOf(path), variables.join(', '), reason];
+  const fallback = defaultOf(path);
+  // The meaning or the default implies these.
+  const isEvident =
+    /^(1 to \d+ characters|like nats:.*)$/.test(shape.allowed) ||
+    (shape.allowed === 'true or false' && fallback !== '');
+  const allowed = isEvident ? '' : ` (${shape.allowed.replaceAll('_', '\\_')})`;
+  const meaning = [ofServer.test(path) ? '' : reason, fallback === '' ? '' : `Default ${fallback}.`]
+    .join(' ')
+    .trim();
+  return `- **\`${path}\`**, ${variables.join(', ')}${allowed}${meaning === '' ? '' : `: ${meaning}`}`;
 }
 
 function defaultOf(path: KeyPath): string {

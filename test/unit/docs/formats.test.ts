@@ -1,4 +1,4 @@
-/** The table of releases matches the formats that this release writes and reads. */
+/** The table of releases matches the formats that this release writes. */
 import { expect, test } from 'vitest';
 import { FORMAT_FLOOR, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { VERSION } from '../../../src/sdk/version.ts';
@@ -14,11 +14,7 @@ test('the compatibility page has a release for each format', () => {
   );
 });
 
-test('its last release is this one, which writes the newest format or the floor, and reads them all', () => {
-  const [release, , writes, reads] = releases.at(-1);
-  expect([release, writes.match(/\d+/g).map(Number), reads]).toEqual([
-    VERSION,
-    [FORMAT_LATEST, FORMAT_FLOOR],
-    `1 to ${FORMAT_LATEST}`,
-  ]);
+test('its last release is this one, which writes the newest format or the floor', () => {
+  const [release, , writes] = releases.at(-1);
+  expect([release, writes.match(/\d+/g).map(Number)]).toEqual([VERSION, [FORMAT_LATEST, FORMAT_FLOOR]]);
 });

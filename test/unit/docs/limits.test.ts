@@ -1,22 +1,22 @@
-/** The manual's tables of the settings, and their type, match the source. `make docs` regenerates them. */
+/** The manual's lists of the settings, and their type, match the source. `make docs` regenerates them. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { otherSettingsTable, settingsTypeSource, userSettingsTables } from '../../../infra/settings-type.ts';
+import { otherSettingsList, settingsTypeSource, userSettingsLists } from '../../../infra/settings-type.ts';
 import { laidOut, root, textOf } from '../../support/docs.ts';
 
-test("the users' tables of settings are current", async () => {
+test("the users' lists of settings are current", async () => {
   const path = 'docs/reference/limits.md';
   const page = textOf(path).replace(
     /(\n## Settings\n.*?\n)### .*?\n(?=## )/s,
-    (_, head) => `${head}${userSettingsTables()}\n`,
+    (_, head) => `${head}${userSettingsLists()}\n`,
   );
   await expect(await laidOut(page)).toMatchFileSnapshot(join(root, path));
 });
 
-test("the contributors' table has the other settings", async () => {
+test("the contributors' list has the other settings", async () => {
   const path = 'docs/internals/settings.md';
-  const [introduction] = textOf(path).split('\n| setting ');
-  await expect(await laidOut(`${introduction}\n${otherSettingsTable()}\n`)).toMatchFileSnapshot(
+  const [introduction] = textOf(path).split('\n- ');
+  await expect(await laidOut(`${introduction}\n${otherSettingsList()}\n`)).toMatchFileSnapshot(
     join(root, path),
   );
 });

@@ -1,7 +1,7 @@
 /** docs/reference/metrics.md, the dashboard and the alerts name the metrics that there are, and no others. */
 import { describe, expect, it } from 'vitest';
 import { metricList, type MetricDefinition } from '../../../src/http/metrics/metric-list.ts';
-import { codeIn, tableRows, textOf } from '../../support/docs.ts';
+import { definitions, textOf } from '../../support/docs.ts';
 import { namedIn } from '../../support/promql.ts';
 
 const list: Readonly<Record<string, MetricDefinition>> = metricList;
@@ -52,15 +52,13 @@ const panels = dashboard.panels.flatMap(({ title, targets = [] }) =>
 
 describe('metrics', () => {
   it('are documented exactly, each with its type, labels and meaning', () => {
-    const rows = tableRows(textOf('docs/reference/metrics.md')).filter(([name]) =>
-      codeIn(name)?.startsWith('conclave_'),
-    );
-    const documented = rows.map(([name, type, help]) => [codeIn(name), type, help]);
-    const expected = Object.entries(list).map(([name, { type, labels, help }]) => [
-      labels.length === 0 ? name : `${name}{${labels.join()}}`,
-      type,
-      `${help}.`,
-    ]);
+    const documented = definitions(textOf('docs/reference/metrics.md'));
+    // The page derives the other two types from the name, and links to the causes of poor health.
+    const expected = Object.entries(list).map(([name, { type, labels, help }]) => ({
+      term: labels.length === 0 ? name : `${name}{${labels.join()}}`,
+      note: type === 'histogram' ? type : null,
+      text: `${help.replace(/cause: fleet_held.*/, '[cause](health.md#when-work-does-not-get-done)')}.`,
+    }));
     expect(documented).toEqual(expected);
   });
 

@@ -34,7 +34,7 @@ test.each([...pages.keys()])('%s matches the declarations', async (file) => {
 });
 
 test('the index lists the pages, and no other page is left', async () => {
-  const index = textOf('docs/reference/sdk.md').replace(/^\| entry point.*(\n\|.*)*/m, sdkIndex);
+  const index = textOf('docs/reference/sdk.md').replace(/^- \[Clients].*(\n.+)*/m, sdkIndex);
   await expect(await laidOut(index)).toMatchFileSnapshot(`${folder}.md`);
   expect(readdirSync(folder).filter((file) => !pages.has(file))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** The overview shows every reason of the fleet's health, and the manual lists every cause. */
 import { expect, test } from 'vitest';
 import { codes, findingTable, isCause, leaderCauses } from '../../../src/runtime/reads/findings/table.ts';
-import { codeIn, tableRows, textOf } from '../../support/docs.ts';
+import { definitions, textOf } from '../../support/docs.ts';
 import { QueriesStage } from '../support/queries-fixture.ts';
 
 function stageOf(...ids: string[]) {
@@ -76,17 +76,17 @@ test('counts the reasons of one cause that it does not list', () => {
   ]);
 });
 
-test('docs/reference/health.md has a row for each code, with the health that it leads to', () => {
+test('docs/reference/health.md lists each code, with the health that it leads to', () => {
   const guide = textOf('docs/reference/health.md');
   const [ofReaders = '', ofLeader = '', ofWork = ''] = guide.slice(guide.indexOf('## Health')).split(/\n## /);
-  const rowsIn = (section: string) => tableRows(section).filter(([cause]) => codeIn(cause) !== null);
-  expect(rowsIn(ofReaders).map(([cause, health]) => [codeIn(cause), codeIn(health)])).toEqual(
+  const termsIn = (section: string) => definitions(section).map(({ term }) => term);
+  expect(definitions(ofReaders).map(({ term, note }) => [term, note])).toEqual(
     codes
       .filter((cause) => isCause(cause) && !leaderCauses.includes(cause))
       .map((cause) => [cause, findingTable[cause].severity]),
   );
-  expect(rowsIn(ofLeader).map(([cause]) => codeIn(cause))).toEqual(leaderCauses);
-  expect(rowsIn(ofWork).map(([code]) => codeIn(code))).toEqual(codes.filter((code) => !isCause(code)));
+  expect(termsIn(ofLeader)).toEqual(leaderCauses);
+  expect(termsIn(ofWork)).toEqual(codes.filter((code) => !isCause(code)));
 });
 
 test('only a cause of poor health covers a finding', () => {

@@ -1,51 +1,85 @@
-/** The first three tables of docs/reference/values.md: which column applies to each way, and what arrives of each kind of value. */
+/** The generated parts of docs/reference/values.md: what arrives of each kind of value, and where a copy differs from that. */
 
-/** The name of each column, and one of the ways that it describes. */
-const columns = {
-  exact: 'exact task payload',
-  'exact step': 'exact task step result',
-  JSON: 'JSON task payload',
-  'JSON step': 'JSON task step result',
-  'exact state': 'exact actor state',
-  state: 'JSON actor state',
-  context: 'machine state',
-  input: 'machine payload',
-  promise: 'machine promise result',
-  tool: 'JSON task tool result',
+const ofTasks = ['payload', 'message', 'result', 'answer'].map((use) => `task ${use}`);
+const ofActors = ['answer', 'event'].map((use) => `actor ${use}`);
+const json = "with `values: 'json'`";
+
+/** The ways that make each of the two copies. */
+const copies = {
+  'exact copy': [...ofTasks, ...ofActors, 'actor message'].map((way) => `exact ${way}`),
+  'JSON copy': [...[...ofTasks, ...ofActors].map((way) => `JSON ${way}`), 'machine result'],
 };
 
-const tableOf = ([head, ...rows]) =>
-  [head, head.map(() => '-'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('');
+/** The other ways: how the page introduces them, and the way with which it compares them. */
+const variants = [
+  {
+    text: "**A step's result** is an exact copy",
+    ways: ['exact task step result', 'exact actor step result'],
+    like: 'exact task payload',
+  },
+  {
+    text: `**A step's result ${json}** is a JSON copy`,
+    ways: ['JSON task step result', 'JSON actor step result'],
+    like: 'JSON task payload',
+  },
+  { text: "**An actor's state** is an exact copy", ways: ['exact actor state'], like: 'exact task payload' },
+  {
+    text: `**An actor's state ${json}** is like any other actor's`,
+    ways: ['JSON actor state'],
+    like: 'exact actor state',
+  },
+  { text: "**A machine's context** is an exact copy", ways: ['machine state'], like: 'exact task payload' },
+  {
+    text: `**A machine's input and events, and the arguments of an actor ${json},** are like a machine's context`,
+    ways: ['machine payload', 'machine message', 'JSON actor message'],
+    like: 'machine state',
+  },
+  {
+    text: "**The result of a machine's promise** is like a machine's context",
+    ways: ['machine promise result'],
+    like: 'machine state',
+  },
+  {
+    text: '**The result of an AI tool** is an exact copy',
+    ways: ['exact task tool result', 'JSON task tool result'],
+    like: 'exact task payload',
+  },
+];
 
-/** Throws if a way fits no column. */
-export function tablesOf(ways, outcomes): string[] {
+/** Throws if the page describes a way wrongly, or not at all. */
+export function valuesText(ways, outcomes): string {
   const cells = new Map(
     ways.map(({ type, use }, i) => [`${type} ${use}`, [...outcomes.values()].map((each) => each[i].cell)]),
   );
-  const columnOf = (way) => {
-    if (!cells.has(way)) return '';
-    const name = Object.keys(columns).find(
-      (each) => cells.get(columns[each]).join() === cells.get(way).join(),
+  const groups = [...Object.values(copies), ...variants.map((each) => each.ways)];
+  for (const [way, found] of cells) {
+    const [first] = groups.find((group) => group.includes(way)) ?? [];
+    if (found.join() !== cells.get(first)?.join())
+      throw new Error(`nothing describes the ${String(way)}: ${found.join(' ')}`);
+  }
+  const samples = [...outcomes.keys()].map((name) => name.replace('such text as', 'a lone surrogate in'));
+  const [exact, plain] = Object.values(copies).map(([way]) => cells.get(way));
+  // Samples that arrive alike share a line.
+  const linesOf = (textOf) =>
+    [...Map.groupBy(samples, (_, i) => textOf(i))].flatMap(([text, alike]) =>
+      text === null ? [] : [[alike.join('; '), text]],
     );
-    if (name === undefined) throw new Error(`no column describes the ${way}: ${cells.get(way).join(' ')}`);
-    return name;
-  };
-  // Samples that arrive alike share a row.
-  const kindsIn = (names) => {
-    const rows = new Map<string, string[]>();
-    for (const [i, sample] of [...outcomes.keys()].entries()) {
-      const row = names.map((name) => cells.get(columns[name])[i]).join(' | ');
-      rows.set(row, [...(rows.get(row) ?? []), sample]);
-    }
-    return tableOf([['value', ...names], ...[...rows].map(([row, alike]) => [alike.join('; '), row])]);
-  };
-  const [types, uses] = ['type', 'use'].map((field) => [...new Set<string>(ways.map((way) => way[field]))]);
+  const head = ['kind of value', ...Object.keys(copies).map((copy) => `in the ${copy}`)];
+  const table = [head, head.map(() => '-'), ...linesOf((i) => `${exact[i]} | ${plain[i]}`)];
+  // The lists below name the table's longest row by its first sample.
+  const [longest] = table.map(([names]) => names).toSorted((a, b) => b.length - a.length);
+  const shortened = (names) => names.replace(longest, `${longest.split('; ')[0]} and the rest of their row`);
+  const items = variants.flatMap(({ text, ways: [way], like }) => {
+    const found = cells.get(way);
+    const differences = linesOf((i) => {
+      if (found[i] === cells.get(like)[i]) return null;
+      return found[i].startsWith('`') && found[i] === plain[i] ? 'as in the JSON copy' : found[i];
+    });
+    return [`- ${text}, except:`, ...differences.map(([names, cell]) => `  - ${shortened(names)}: ${cell}`)];
+  });
   return [
-    tableOf([
-      ['use', ...types],
-      ...uses.map((use) => [use, ...types.map((type) => columnOf(`${type} ${use}`))]),
-    ]),
-    kindsIn(Object.keys(columns).slice(0, 4)),
-    kindsIn(Object.keys(columns).slice(4)),
-  ];
+    table.map((row) => `| ${row.join(' | ')} |`).join('\n'),
+    '### Steps, states and machines',
+    items.join('\n'),
+  ].join('\n\n');
 }
