@@ -1,5 +1,5 @@
 /** A server with the shipped configuration, a leader without handlers, a worker and a client; and how figures are printed. */
-import { connectFleet, startPrivateServer, type Fleet, type JoinOptions } from 'conclave';
+import { connectFleet, startPrivateServer, type Fleet, type JoinOptions, type PrivateServer } from 'conclave';
 import { execFile, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -21,12 +21,14 @@ const IDLE_CPU_MS = 50;
 export type AgentSettings = NonNullable<JoinOptions['settings']>;
 
 export class Site {
+  readonly server: PrivateServer;
   readonly servers: string;
   readonly fleet: Fleet;
   readonly #children: ChildProcess[] = [];
 
-  constructor(servers: string, fleet: Fleet) {
-    this.servers = servers;
+  constructor(server: PrivateServer, fleet: Fleet) {
+    this.server = server;
+    this.servers = server.url;
     this.fleet = fleet;
   }
 
@@ -82,7 +84,7 @@ export async function withSite(
   const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'] });
   try {
     await prepare?.(server.url);
-    const site = new Site(server.url, await connectFleet({ servers: server.url, timeoutMs: PATIENCE_MS }));
+    const site = new Site(server, await connectFleet({ servers: server.url, timeoutMs: PATIENCE_MS }));
     await use(site).finally(() => site.fleet.close().then(() => site.stop()));
   } finally {
     await server.stop();

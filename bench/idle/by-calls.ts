@@ -1,15 +1,12 @@
 /** A million actors that calls have created: their memory, and a backup with its restore. */
-import { hash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { inLanes } from '../archived/orders.ts';
 import { figure, report, scaled, withRestoredSite, type Site } from '../archived/site.ts';
 import { startWatchedHttp } from '../http-process.ts';
-import { install, nameOf, plainDevice } from './devices.ts';
-import { bare, heldBytesOf, LANES, patient } from './settings.ts';
+import { install, nameOf, plainDevice, serialOf } from './devices.ts';
+import { bare, heldBytesOf, LANES, patient, reportBroker } from './settings.ts';
 
 const BY_CALLS = scaled(1_000_000);
-
-const serialOf = (number: number): string => hash('sha256', String(number));
 
 /** The second half shows what one more actor costs. */
 export async function measureByCalls(site: Site): Promise<void> {
@@ -19,7 +16,7 @@ export async function measureByCalls(site: Site): Promise<void> {
   const http = await startWatchedHttp({ servers, fleet: 'default' });
   const half = Math.ceil(BY_CALLS / 2);
   const bytesAfter = async (first: number): Promise<number[]> => {
-    await inLanes(half, LANES, (i) => install(fleet, plainDevice, first + i, serialOf(first + i)));
+    await inLanes(half, LANES, (i) => install(fleet, plainDevice, first + i));
     while ((await fleet.status()).tasks.byStatus.suspended < first + half) await delay(250);
     // Expired keys go with the next write.
     await delay(2 * (bare.requestWindowMs ?? 0));
@@ -39,6 +36,7 @@ export async function measureByCalls(site: Site): Promise<void> {
       isMet: each <= most,
     });
   }
+  await reportBroker(site, 'after those');
   await http.end();
   await withRestoredSite(site, (restored) => checkStates(restored, 2 * half));
 }

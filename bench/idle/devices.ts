@@ -1,13 +1,12 @@
 /** The actors of the benchmark of idle tasks. Each has a state of about 200 bytes, and every other one has a daily reminder. */
 import { defineActor, type Fleet } from 'conclave';
-import { randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { moduleOf } from '../library.ts';
 
 export const DAY_MS = 86_400_000;
 export const MODELS = ['A', 'B', 'C', 'X'];
 /** Devices whose numbers differ by this are alike, apart from their serials. */
 export const VARIANTS = 2 * MODELS.length;
-const SERIAL_BYTES = 32;
 
 interface Setup {
   readonly model: string;
@@ -54,16 +53,11 @@ export function nameOf(number: number): string {
   return `dev-${String(number).padStart(8, '0')}`;
 }
 
-export function randomSerial(): string {
-  return randomBytes(SERIAL_BYTES).toString('hex');
+export function serialOf(number: number): string {
+  return hash('sha256', String(number));
 }
 
-export function install(
-  fleet: Fleet,
-  type: typeof device,
-  number: number,
-  serial = randomSerial(),
-): Promise<unknown> {
+export function install(fleet: Fleet, type: typeof device, number: number): Promise<unknown> {
   const model = MODELS[Math.floor(number / 2) % MODELS.length] as string;
-  return fleet.actor(type, nameOf(number)).send('install', { model, serial, isDaily: number % 2 === 1 });
+  return fleet.actor(type, nameOf(number)).send('install', { model, serial: serialOf(number), isDaily: number % 2 === 1 });
 }

@@ -10,11 +10,11 @@ import { figure, MIB, report, SCALE, scaled, secondsOf, untilIdle } from '../arc
 import type { AgentSettings, Site } from '../archived/site.ts';
 import { ask } from '../processes.ts';
 import { device, install, nameOf, VARIANTS } from './devices.ts';
-import { bare, heldBytesOf, LANES, patient } from './settings.ts';
+import { heldBytesOf, LANES, patient, reportBroker } from './settings.ts';
 
 const [GENERATED, RANDOM_CALLS] = [scaled(10_000_000), scaled(200_000)];
 const GIB = 1_024 * MIB;
-const filling: AgentSettings = { ...bare, ...patient, ledgerKeptMs: 0 };
+const filling: AgentSettings = { ...patient, ledgerKeptMs: 0 };
 const usual: AgentSettings =
   SCALE < 1
     ? { warmBytesMax: scaled(defaultSettings.warmBytesMax), warmBytes: scaled(defaultSettings.warmBytes) }
@@ -51,6 +51,7 @@ export async function measureGenerated(site: Site): Promise<void> {
     `${figure(residentBytes / MIB)} MiB resident; ${figure(held / MIB)} MiB in heap and buffers`,
     { text: 'at most 1.5 GiB', isMet: residentBytes <= 1.5 * GIB },
   );
+  await reportBroker(site, 'after those');
   await measureStandby(site, leader);
 }
 

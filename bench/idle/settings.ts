@@ -1,7 +1,9 @@
 /** What the rows of the benchmark of idle tasks share. */
 import type { ChildProcess } from 'node:child_process';
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { sumOf } from '../../src/lib/sum.ts';
 import type { Usage } from '../agent-pool.ts';
-import { untilIdle, type AgentSettings } from '../archived/site.ts';
+import { figure, MIB, report, untilIdle, type AgentSettings, type Site } from '../archived/site.ts';
 import { ask } from '../processes.ts';
 
 export const LANES = 200;
@@ -21,4 +23,11 @@ export async function heldBytesOf(agent: ChildProcess): Promise<number> {
   await ask(agent, 'heap');
   const { heapBytes, bufferBytes } = await ask<Usage>(agent, 'heap');
   return heapBytes + bufferBytes;
+}
+
+/** It needs Linux. */
+export function reportBroker({ server }: Site, when: string): void {
+  const peakKib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${server.pid}/status`, 'utf8'))?.[1]);
+  const stored = sumOf(globSync(`${server.storeDir}/**/*.blk`), (path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0);
+  report(`nats-server ${when}`, `at most ${figure(peakKib / 1_024)} MiB resident; ${figure(stored / MIB)} MiB on disk`);
 }

@@ -34,8 +34,10 @@ const FILTER_BYTES_MIN = 8;
 
 /** 44 bits, as `PlaceTable` takes them. They depend on the ledger's genesis, so names that collide in one fleet do not in another. */
 export function hashOf(genesis: string, address: ArchiveAddress): [shard: number, rest: number] {
-  const digest = keyedDigest(genesis, address);
-  return [digest.readUInt16BE(0) % SHARDS, digest.readInt32BE(2)];
+  // A text is far cheaper to make than a buffer.
+  const digest = hash('sha256', keyed(genesis, address), 'binary');
+  const pairAt = (at: number): number => (digest.charCodeAt(at) << 8) | digest.charCodeAt(at + 1);
+  return [pairAt(0) % SHARDS, (pairAt(2) << 16) | pairAt(4)];
 }
 
 /** Lists know a cold task by its ordinal, which is in the address of its id unless the task continues a chain. */
@@ -93,7 +95,7 @@ export function readSummary(
 
 /** The bits that a label sets, before they are reduced to the length of a filter. */
 export function probesOf(genesis: string, label: Label): number[] {
-  const digest = keyedDigest(genesis, label);
+  const digest = hash('sha256', keyed(genesis, label), 'buffer');
   return Array.from({ length: FILTER_PROBES }, (_, i) => digest.readUInt32BE(4 * i));
 }
 
@@ -114,6 +116,6 @@ function filterOf(genesis: string, labels: ReadonlySet<Label>): Buffer {
   return filter;
 }
 
-function keyedDigest(genesis: string, text: string): Buffer {
-  return hash('sha256', `${genesis} ${text}`, 'buffer');
+function keyed(genesis: string, text: string): string {
+  return `${genesis} ${text}`;
 }
