@@ -1,6 +1,7 @@
 /** `accept-loss` of cold rows: no name is given to a new task unless the operator says so. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { defineWorkflow } from '../../src/index.ts';
+import { lostRowLimits } from '../../src/runtime/leader/values/cold-loss.ts';
 import { account, coldFleet, inbox, snapshots } from './support/cold-fleet.ts';
 
 const parent = defineWorkflow('parent').handle((_, { call }) =>
@@ -61,5 +62,23 @@ test('without their names, cold tasks are given up only on request, and those wi
   expect(await codeOf(actor.call('deposit'))).toBe('LIMIT_REACHED');
   expect(await acceptLoss({ resetColdTasks: true })).toMatchObject({ archived: { coldTasks: 2 } });
   expect([state.coldTasks, state.counts.tasks.failed, (await fleet.submit(keyed)).id]).toEqual([0, 1, id]);
+  expect(await actor.call('deposit')).toBe(1);
+});
+
+test('between two steps of a loss, no row is recalled from the cache', async () => {
+  const limits = { ...lostRowLimits };
+  onTestFinished(() => void Object.assign(lostRowLimits, limits));
+  Object.assign(lostRowLimits, { kept: 0, forgottenAtOnce: 1 });
+  const { fleet, state, ask, pass, coldAccount, damage, acceptLoss } = await lossyFleet();
+  await coldAccount('alice');
+  await coldAccount('bob');
+  // Alice now has the first chain, and the last block.
+  const { actor, id } = await coldAccount('alice');
+  await fleet.task(id);
+  damage('account');
+  const body = { lostValues: true, resetColdTasks: true, scan: 'first'.padEnd(16, '0') };
+  while (state.coldTasks === 2) await ask('api.remove', body).then(() => pass(250));
+  expect([state.coldTasks, await codeOf(actor.call('deposit'))]).toEqual([1, 'LIMIT_REACHED']);
+  await acceptLoss(body);
   expect(await actor.call('deposit')).toBe(1);
 });

@@ -8,6 +8,7 @@ import { defineWorkflow } from '../../src/index.ts';
 import { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { Past } from '../../src/runtime/reads/past/past.ts';
+import { PastRows } from '../../src/runtime/reads/past/past-rows.ts';
 import { paperLedger } from '../unit/support/memory-ledger.ts';
 import { account, accountWith, coldFleet, HOUR, inbox, snapshots } from './support/cold-fleet.ts';
 import { eager, eagerlyCold } from './support/eager.ts';
@@ -244,6 +245,25 @@ test('a list of a past state has its cold tasks as they were, also after their b
   expect(await listInPast()).toEqual(expected);
   while (shelf.contents.messages.has(record.sequence)) await pass(5_000);
   expect(await listInPast()).toEqual(expected);
+});
+
+test('a list of a past state with too many cold tasks counts those that may match as unlisted', async () => {
+  const isListed = (coldTasks) => new PastRows({ coldTasks }).isListed;
+  expect([1_000_000, 1_000_001].map(isListed)).toEqual([true, false]);
+  vi.spyOn(PastRows.prototype, 'isListed', 'get').mockReturnValue(false);
+  const { fleet, state, entries, coldAccount, cooled } = await coldFleet();
+  await coldAccount('alice');
+  await coldAccount('bob');
+  await cooled((await fleet.submit({ type: 'inbox', payload: 0 })).id);
+  await fleet.submit({ type: 'unhandled' });
+  const past = new Past({ source: paperLedger(entries), fleet: 'default' });
+  const listed = async (filter) => {
+    const { tasks, total, unlisted } = (await past.look({ at: state.sequence }, 'tasks', filter)).answer;
+    return [tasks.length, total, unlisted];
+  };
+  expect(await listed({})).toEqual([1, 1, 3]);
+  expect(await listed({ type: 'account' })).toEqual([0, 0, 2]);
+  expect(await listed({ status: 'pending' })).toEqual([1, 1, undefined]);
 });
 
 test('a task goes to segments while it is large, and its row later has its long state and its history', async () => {

@@ -125,6 +125,30 @@ export const coldRows: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a cached row is recalled after its chain was given up',
+    file: 'src/runtime/leader/values/cold-loss.ts',
+    find: '    for (const block of this.#left()) this.#reader.forget(block);\n',
+    replace: '',
+    tests: of('archive/cold-losses', 'between two steps of a loss, no row is recalled from the cache'),
+  },
+  {
+    breaks: 'a lost cold task frees its name',
+    file: 'src/runtime/leader/values/cold-loss.ts',
+    find: 'name: names?.[index] || undefined,',
+    replace: 'name: undefined,',
+    tests: of(
+      'archive/cold-losses',
+      'a lost actor fails, cannot be retried into a new state, and keeps its name until it is deleted',
+    ),
+  },
+  {
+    breaks: 'a past list leaves out its cold tasks without a word',
+    file: 'src/runtime/reads/views/task-pages.ts',
+    find: 'unlisted > 0 ? { unlisted } : {}',
+    replace: '{}',
+    tests: cold('a list of a past state with too many cold tasks counts those that may match as unlisted'),
+  },
+  {
     breaks: 'a cold task can be dropped',
     file: 'src/domain/archive/blocks.ts',
     find: "  assert(block.kind !== 'cold', 'a cold task is dropped');\n",

@@ -21,10 +21,13 @@ import type { Directory } from '../../archive/directory.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { present } from '../../../lib/assert.ts';
 
-/** Each stays in memory until it is deleted. */
-const KEPT_MAX = 20_000;
-/** The rows that one request gives up: as failed tasks, or by forgetting them. */
-const STEP_ROWS = { kept: 1_000, forgotten: 32_000 };
+export const lostRowLimits = {
+  /** Each stays in memory until it is deleted. */
+  kept: 20_000,
+  /** The rows that one request gives up: as failed tasks, or by forgetting them. */
+  keptAtOnce: 1_000,
+  forgottenAtOnce: 32_000,
+};
 
 export class ColdLoss {
   readonly tasks: number;
@@ -44,7 +47,7 @@ export class ColdLoss {
     this.#blocks = new Set(blocks.map(({ id }) => id));
     this.tasks = sumOf(blocks, ({ liveRows }) => liveRows);
     this.#keepsNames =
-      this.tasks <= KEPT_MAX && blocks.every((block) => directory.columnsOf(block) !== undefined);
+      this.tasks <= lostRowLimits.kept && blocks.every((block) => directory.columnsOf(block) !== undefined);
   }
 
   get isDone(): boolean {
@@ -63,7 +66,7 @@ export class ColdLoss {
     if (this.isDone) return null;
     if (!this.#keepsNames) return this.#forget(context);
     const referred = referredColdTasks(this.#state);
-    for (const block of this.#next(STEP_ROWS.kept))
+    for (const block of this.#next(lostRowLimits.keptAtOnce))
       for (const [index, task] of this.#tasksIn(block) ?? []) {
         const { parent } = referred.get(chainOf(task.id)) ?? {};
         decideLostRow(context, { block, index }, { ...task, ...(parent && { parent }) });
@@ -87,7 +90,7 @@ export class ColdLoss {
       if (block.liveRows === 1) blocks.pop();
       if (blocks.length === 0) byType.delete(block.type);
     }
-    for (const { id, liveRows } of this.#next(STEP_ROWS.forgotten)) {
+    for (const { id, liveRows } of this.#next(lostRowLimits.forgottenAtOnce)) {
       const some = chains.values().take(liveRows).toArray();
       for (const chain of some) chains.delete(chain);
       context.mayBreak?.(valueBytes(some));
