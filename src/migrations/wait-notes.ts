@@ -15,6 +15,8 @@ const separator = new RegExp(`; (?=${FIRST_WORDS})`);
 const ambiguous = new RegExp(`(;(?= +(?:${FIRST_WORDS}))|for(?= +(?:${AWAITED}))) `, 'g');
 const spaced = new RegExp(`${ambiguous.source} `, 'g');
 const nameBeforeTypes = new RegExp(`^waits at (.+?) for (?:${AWAITED})`, 's');
+/** Part of every wording. The note of an idle actor has none, and is read at each move and recall. */
+const beforeAName = / (?:at|step|vote) /;
 const wordings = [
   nameBeforeTypes,
   /^waits to try step (.+) again$/s,
@@ -46,6 +48,7 @@ export function isCutNote(note: string): boolean {
 
 /** The names that the note has in full. */
 export function namesInNote(note: string): string[] {
+  if (!beforeAName.test(note)) return [];
   const [parts, names] = [note.split(separator), [] as string[]];
   for (const [index, part] of parts.entries()) {
     // The beginning of a name that was cut off could be the whole name of another step.

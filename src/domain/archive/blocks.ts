@@ -91,13 +91,15 @@ function removeBlock(state: FleetState, block: Block): void {
 
 /** Marks live rows as dead. */
 export function clearRows(state: FleetState, block: Block, rows: readonly number[]): void {
-  const cleared = new Set(rows.filter((index) => isLiveRow(block, index)));
-  assert(cleared.size === rows.length, 'a dead row leaves the archive');
-  if (rows.length === block.liveRows) removeBlock(state, block);
-  else {
-    const live = bitmapOf(block.rows, (index) => isLiveRow(block, index) && !cleared.has(index));
-    setBlock(state, { ...block, live, liveRows: block.liveRows - rows.length });
+  const digits = block.live.split('');
+  for (const index of rows) {
+    const [at, bit] = [Math.floor(index / ROWS_PER_DIGIT), 1 << (index % ROWS_PER_DIGIT)];
+    const digit = Number.parseInt(digits[at] ?? '0', 16);
+    assert((digit & bit) !== 0, 'a dead row leaves the archive');
+    digits[at] = (digit ^ bit).toString(16);
   }
+  if (rows.length === block.liveRows) removeBlock(state, block);
+  else setBlock(state, { ...block, live: digits.join(''), liveRows: block.liveRows - rows.length });
 }
 
 /** Like `clearRows`, for rows whose records are gone for good. Default: all that are live. */

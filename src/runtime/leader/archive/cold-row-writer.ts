@@ -121,7 +121,7 @@ export class ColdRowWriter {
     }
     const before = tasks.map((task) => rowOfColdTask(state, task));
     const logs = tasks.map(keptLogsOf);
-    const wholeTasks = yield* readWhole(this.#cold, tasks, (task) => keptLogsOf(task).length === 0);
+    const wholeTasks = yield* readWhole(this.#cold, tasks, (i) => logs[i]?.length === 0);
     const leaving = before.flatMap((stored, i): Leaving[] => {
       const whole = wholeTasks[i];
       const row =

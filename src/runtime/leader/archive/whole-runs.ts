@@ -14,12 +14,12 @@ export type WholeRun = Task | 'unfit' | 'unreadable';
 export function* readWhole(
   cold: ColdReader,
   tasks: readonly Task[],
-  readsLogs: (task: Task) => boolean = () => true,
+  readsLogs: (index: number) => boolean = () => true,
 ): Coroutine<WholeRun[]> {
   if (tasks.every(({ segments }) => segments === undefined)) return [...tasks];
-  const readOne = (task: Task): WholeRun => {
+  const readOne = (task: Task, index: number): WholeRun => {
     try {
-      return task.segments === undefined ? task : withoutSegments(cold, task, readsLogs(task));
+      return task.segments === undefined ? task : withoutSegments(cold, task, readsLogs(index));
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;
       return 'unreadable';

@@ -31,8 +31,6 @@ export interface RecallingLeader {
   whileLeading(what: string, run: () => void): void;
 }
 
-/** Concurrent reads for one request. */
-const LANES = 8;
 /** The addresses of all recalls that are under way. One request may exceed it. */
 const ADDRESSES_MAX = 20_000;
 /** Recalls pause at this size of uncommitted events, so that they do not fill the queue of entries for other requests. */
@@ -66,11 +64,7 @@ export class Recalls {
 
   /** False only if the record is certain to be in memory or nowhere. It reads no block. */
   mayBeArchived(lookup: Lookup): boolean {
-    const { state, values } = this.#leader;
-    if (isInMemory(state, lookup)) return false;
-    if ('id' in lookup && isCold(state, lookup.id)) return true;
-    if ('id' in lookup && parseTaskId(lookup.id, state.genesis) === null) return false;
-    return values.archive.reader.peek(addressOf(lookup)) !== 'absent';
+    return ('id' in lookup && isCold(this.#leader.state, lookup.id)) || this.#peek(lookup) !== 'absent';
   }
 
   /** Such a record must not be archived, or a large request could lose its first records before it has its last. */
@@ -91,7 +85,7 @@ export class Recalls {
     }
     const addresses = lookups.map(addressOf);
     this.#count(addresses, 1);
-    const lanes = Math.max(1, Math.min(LANES, lookups.length));
+    const lanes = Math.max(1, Math.min(this.#leader.values.archive.reader.lanes, lookups.length));
     run(attempt(inLanes(lookups.values(), lanes, (lookup) => this.#recall(lookup))), (unavailable) => {
       this.#count(addresses, -1);
       if (unavailable !== undefined) done(archiveUnavailable(unavailable));
@@ -109,10 +103,10 @@ export class Recalls {
   }
 
   *#recall(lookup: Lookup): Coroutine<void> {
-    const address = addressOf(lookup);
-    while (!this.#leader.committer.isStopped && this.mayBeArchived(lookup)) {
-      const found = available(yield* this.#leader.values.archive.reader.find([address])).rows.get(address);
-      if (found === undefined) return;
+    while (!this.#leader.committer.isStopped) {
+      const seen = this.#peek(lookup);
+      const found = seen === 'unread' ? yield* this.#read(addressOf(lookup)) : seen;
+      if (found === 'absent') return;
       if (found.row.kind === 'cold' && !this.#leader.values.hasCapacityToRecall)
         throw new Abandoned('memory has no room until idle tasks have moved to the value stream');
       const parent = coldParentOf(this.#leader.state, found.row);
@@ -128,6 +122,17 @@ export class Recalls {
       // Meanwhile the row may be recalled, dropped or rewritten, so the loop finds it again.
       yield* answerTo<undefined>((goOn) => this.#paused.push(() => goOn(undefined)));
     }
+  }
+
+  #peek(lookup: Lookup): LiveRow | 'absent' | 'unread' {
+    const { state, values } = this.#leader;
+    if (isInMemory(state, lookup)) return 'absent';
+    if ('id' in lookup && parseTaskId(lookup.id, state.genesis) === null) return 'absent';
+    return values.archive.reader.peek(addressOf(lookup));
+  }
+
+  *#read(address: ArchiveAddress): Coroutine<LiveRow | 'absent'> {
+    return available(yield* this.#leader.values.archive.reader.find([address])).rows.get(address) ?? 'absent';
   }
 
   #emit({ block, index, row: stored }: LiveRow): void {
