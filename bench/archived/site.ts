@@ -40,7 +40,7 @@ export class Site {
   }
 
   async startProgram(
-    name: `${'archive' | 'idle'}-${'worker' | 'generator'}`,
+    name: `${'archive' | 'idle'}-${'worker' | 'generator'}` | 'idle-reader',
     settings: AgentSettings = {},
     library?: string,
   ): Promise<ChildProcess> {

@@ -53,6 +53,10 @@ export function nameOf(number: number): string {
   return `dev-${String(number).padStart(8, '0')}`;
 }
 
+export function numberOf(name: string): number {
+  return Number(name.slice('dev-'.length));
+}
+
 export function serialOf(number: number): string {
   return hash('sha256', String(number));
 }

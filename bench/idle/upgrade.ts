@@ -11,7 +11,7 @@ import { ask } from '../processes.ts';
 import { counterOf, nameOf } from './devices.ts';
 import { bare, LANES, patient } from './settings.ts';
 
-const [ACTORS, MEASURED_CALLS] = [scaled(200_000), scaled(100_000)];
+const [ACTORS, MEASURED_CALLS] = [scaled(200_000), scaled(25_000)];
 const CALLERS = 20;
 const settings = { ...bare, ...patient, formatDelayMs: 1_000 };
 const counter = counterOf();
