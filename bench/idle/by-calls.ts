@@ -39,7 +39,7 @@ export async function measureByCalls(site: Site): Promise<void> {
       isMet: each <= most,
     });
   }
-  await reportBroker(site, 'after those');
+  reportBroker(site);
   await http.end();
   await withRestoredSite(site, (restored) => checkStates(restored, 2 * half));
 }
@@ -56,5 +56,8 @@ async function checkStates(site: Site, count: number): Promise<void> {
     const serial = await site.fleet.actor(plainDevice, nameOf(number)).call('identify');
     if (serial !== serialOf(number)) throw new Error(`${nameOf(number)} has another state after the restore`);
   });
-  report('actors with their own state after the restore', `all ${figure(count)}, of which ${figure(called.length)} were called`);
+  report(
+    'actors with their own state after the restore',
+    `all ${figure(count)}, of which ${figure(called.length)} were called`,
+  );
 }

@@ -74,8 +74,10 @@ function originalOf(state: FleetState, task: Task): Original {
       const text = (['serial', 'id', 'name'] as const).find((name) => groups[name] !== undefined);
       const { time, float } = groups;
       if (text !== undefined) return (to, copy) => to.write(copy[text], index, 'latin1');
-      if (time !== undefined) return (to, copy) => to.write(String(timeIn(copy, Number(time))), index, 'latin1');
-      if (float !== undefined) return (to, copy) => to.writeDoubleBE(timeIn(copy, data.readDoubleBE(index)), index);
+      if (time !== undefined)
+        return (to, copy) => to.write(String(timeIn(copy, Number(time))), index, 'latin1');
+      if (float !== undefined)
+        return (to, copy) => to.writeDoubleBE(timeIn(copy, data.readDoubleBE(index)), index);
       return (to, { ordinal }) => to.writeUInt32BE(ordinal, index);
     },
   );

@@ -63,5 +63,7 @@ export function serialOf(number: number): string {
 
 export function install(fleet: Fleet, type: typeof device, number: number): Promise<unknown> {
   const model = MODELS[Math.floor(number / 2) % MODELS.length] as string;
-  return fleet.actor(type, nameOf(number)).send('install', { model, serial: serialOf(number), isDaily: number % 2 === 1 });
+  return fleet
+    .actor(type, nameOf(number))
+    .send('install', { model, serial: serialOf(number), isDaily: number % 2 === 1 });
 }

@@ -51,7 +51,7 @@ export async function measureGenerated(site: Site): Promise<void> {
     `${figure(residentBytes / MIB)} MiB resident; ${figure(held / MIB)} MiB in heap and buffers`,
     { text: 'at most 1.5 GiB', isMet: residentBytes <= 1.5 * GIB },
   );
-  await reportBroker(site, 'after those');
+  reportBroker(site);
   await measureStandby(site, leader);
 }
 

@@ -26,8 +26,14 @@ export async function heldBytesOf(agent: ChildProcess): Promise<number> {
 }
 
 /** It needs Linux. */
-export function reportBroker({ server }: Site, when: string): void {
+export function reportBroker({ server }: Site): void {
   const peakKib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${server.pid}/status`, 'utf8'))?.[1]);
-  const stored = sumOf(globSync(`${server.storeDir}/**/*.blk`), (path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0);
-  report(`nats-server ${when}`, `at most ${figure(peakKib / 1_024)} MiB resident; ${figure(stored / MIB)} MiB on disk`);
+  const stored = sumOf(
+    globSync(`${server.storeDir}/**/*.blk`),
+    (path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0,
+  );
+  report(
+    'nats-server so far',
+    `at most ${figure(peakKib / 1_024)} MiB resident; ${figure(stored / MIB)} MiB on disk`,
+  );
 }

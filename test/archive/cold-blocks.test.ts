@@ -7,6 +7,7 @@ import { Directory } from '../../src/runtime/archive/directory.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
+import { StreamKeeper } from '../../src/runtime/leader/values/stream-keeper.ts';
 import { decodeBlock, decodeRow, encodeBlock, openBlock } from '../../src/wire/encoding/block.ts';
 import { times } from '../simulation/support/request-fleet.ts';
 import { SECOND } from '../simulation/support/value-fleet.ts';
@@ -159,4 +160,20 @@ test('doctor warns from half of the stream on, with the command and the memory o
     verdict: 'warning',
     advice: expect.stringContaining(`nats stream edit VALUES --max-bytes=${8 * GIB}`),
   });
+});
+
+test('the blocks for a batch of messages are all read at once', async () => {
+  const stage = await coldFleet({ settings: { snapshotLookMs: 600 * SECOND } });
+  const actors = await accounts(stage, 12);
+  const { read } = StreamKeeper.prototype;
+  const reads = { now: 0, most: 0 };
+  const spy = vi.spyOn(StreamKeeper.prototype, 'read').mockImplementation(function* (record) {
+    reads.most = Math.max(reads.most, (reads.now += 1));
+    const data = yield* read.call(this, record);
+    reads.now -= 1;
+    return data;
+  });
+  onTestFinished(() => spy.mockRestore());
+  await Promise.all(actors.map((actor) => actor.send('deposit')));
+  expect(reads.most).toBe(12);
 });

@@ -42,9 +42,9 @@ interface BlockRows {
 type RowAt = (block: Block, index: number) => ArchiveRow | undefined;
 
 const CACHED_BYTES_MAX = 8_388_608;
-/** Blocks that are being read at once: by all callers, and by one while many others read. */
+/** Blocks that are being read at once: by all callers, and by one. */
 const READS_MAX = 256;
-const LANES_MIN = 8;
+const LANES = 8;
 /** A row may move to another block while its block is read. */
 const ROUNDS_MAX = 16;
 const KEEPS_CHANGING = 'its blocks keep changing';
@@ -65,11 +65,6 @@ export class ArchiveReader {
 
   constructor(source: ReaderSource) {
     this.#source = source;
-  }
-
-  /** How many blocks a new caller may read at once. Reads that start together share a write to the socket, and their recalls an entry. */
-  get lanes(): number {
-    return Math.max(LANES_MIN, READS_MAX / 4 - this.#reading.size);
   }
 
   lookup(address: ArchiveAddress): DirectoryAnswer {
@@ -124,7 +119,7 @@ export class ArchiveReader {
         if (typeof answer !== 'string') rows.set(address, answer);
       }
       if (unread.size === 0) return { kind: 'found', rows };
-      yield* inLanes(unread.entries(), Math.min(this.lanes, unread.size), function* ([block, indexes]) {
+      yield* inLanes(unread.entries(), Math.min(LANES, unread.size), function* ([block, indexes]) {
         const encoded = yield* read(block);
         for (const index of indexes) met.set(keyOf(block, index), rowIn(encoded, index));
       });

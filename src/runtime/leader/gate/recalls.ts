@@ -31,6 +31,11 @@ export interface RecallingLeader {
   whileLeading(what: string, run: () => void): void;
 }
 
+/**
+ * Concurrent reads for one request. Reads that start together share a write to the socket, and their recalls an entry. So a request gets
+ * more while few are `shared` out, which leaves half of the reader's limit to further requests.
+ */
+const LANES = { min: 8, shared: 128 };
 /** The addresses of all recalls that are under way. One request may exceed it. */
 const ADDRESSES_MAX = 20_000;
 /** Recalls pause at this size of uncommitted events, so that they do not fill the queue of entries for other requests. */
@@ -53,6 +58,7 @@ export class Recalls {
   /** How many recalls that are under way need each address, and the sum of that. */
   readonly #needed = new Map<ArchiveAddress, number>();
   #neededCount = 0;
+  #lanes = 0;
   /** The monotonic time until which each address is kept for a repeat, earliest first. */
   readonly #keptUntil = new Map<ArchiveAddress, number>();
   #uncommittedBytes = 0;
@@ -85,9 +91,11 @@ export class Recalls {
     }
     const addresses = lookups.map(addressOf);
     this.#count(addresses, 1);
-    const lanes = Math.max(1, Math.min(this.#leader.values.archive.reader.lanes, lookups.length));
+    const lanes = Math.max(1, Math.min(Math.max(LANES.min, LANES.shared - this.#lanes), lookups.length));
+    this.#lanes += lanes;
     run(attempt(inLanes(lookups.values(), lanes, (lookup) => this.#recall(lookup))), (unavailable) => {
       this.#count(addresses, -1);
+      this.#lanes -= lanes;
       if (unavailable !== undefined) done(archiveUnavailable(unavailable));
       else if (!done(null)) this.#keepForRepeat(addresses);
     });
