@@ -29,9 +29,10 @@ async function start({ machines = [], ...options } = {}) {
   const id = await stage.place(0);
   await stage.archived(id);
   const find = Reflect.get(ArchiveReader.prototype, 'find');
-  const slowReads = (ms) =>
+  /** Each read takes `stepMs` longer than the one before. */
+  const slowReads = (ms, stepMs = 0) =>
     vi.spyOn(ArchiveReader.prototype, 'find').mockImplementation(function* (addresses) {
-      yield* answerTo((done) => stage.world.after(ms, done));
+      yield* answerTo((done) => stage.world.after((ms += stepMs), done));
       return yield* find.call(this, addresses);
     });
   const relayed = async (...payload) => (await stage.fleet.submit({ type: 'relay', payload })).result();
@@ -156,7 +157,7 @@ test('a batch gets through although its recall takes longer than a request waits
   const tasks = Array.from({ length: 60 }, (_, i) => ({ ...again, name: `many-${i}` }));
   const ids = (await fleet.submitMany(tasks)).map(({ id }) => id);
   await archived(...ids);
-  slowReads(600);
+  slowReads(0, 80);
   expect(await ask('api.submit', { tasks })).toMatchObject({ code: 'LIMIT_REACHED' });
   await pass(9_000);
   expect(await ask('api.submit', { tasks })).toEqual({ ids });

@@ -32,8 +32,8 @@ export interface RecallingLeader {
 }
 
 /**
- * Concurrent reads for one request. Reads that start together share a write to the socket, and their recalls an entry. So a request gets
- * more while few are `shared` out, which leaves half of the reader's limit to further requests.
+ * Concurrent reads for one request. Reads that start together share a write to the socket, and their recalls an entry. So a request takes
+ * what others have left of `shared`, which is half of the reader's limit.
  */
 const LANES = { min: 8, shared: 128 };
 /** The addresses of all recalls that are under way. One request may exceed it. */
@@ -70,7 +70,11 @@ export class Recalls {
 
   /** False only if the record is certain to be in memory or nowhere. It reads no block. */
   mayBeArchived(lookup: Lookup): boolean {
-    return ('id' in lookup && isCold(this.#leader.state, lookup.id)) || this.#peek(lookup) !== 'absent';
+    const { state, values } = this.#leader;
+    if (isInMemory(state, lookup)) return false;
+    if ('id' in lookup && isCold(state, lookup.id)) return true;
+    if ('id' in lookup && parseTaskId(lookup.id, state.genesis) === null) return false;
+    return values.archive.reader.peek(addressOf(lookup)) !== 'absent';
   }
 
   /** Such a record must not be archived, or a large request could lose its first records before it has its last. */
@@ -111,10 +115,10 @@ export class Recalls {
   }
 
   *#recall(lookup: Lookup): Coroutine<void> {
-    while (!this.#leader.committer.isStopped) {
-      const seen = this.#peek(lookup);
-      const found = seen === 'unread' ? yield* this.#read(addressOf(lookup)) : seen;
-      if (found === 'absent') return;
+    const address = addressOf(lookup);
+    while (!this.#leader.committer.isStopped && this.mayBeArchived(lookup)) {
+      const found = available(yield* this.#leader.values.archive.reader.find([address])).rows.get(address);
+      if (found === undefined) return;
       if (found.row.kind === 'cold' && !this.#leader.values.hasCapacityToRecall)
         throw new Abandoned('memory has no room until idle tasks have moved to the value stream');
       const parent = coldParentOf(this.#leader.state, found.row);
@@ -130,17 +134,6 @@ export class Recalls {
       // Meanwhile the row may be recalled, dropped or rewritten, so the loop finds it again.
       yield* answerTo<undefined>((goOn) => this.#paused.push(() => goOn(undefined)));
     }
-  }
-
-  #peek(lookup: Lookup): LiveRow | 'absent' | 'unread' {
-    const { state, values } = this.#leader;
-    if (isInMemory(state, lookup)) return 'absent';
-    if ('id' in lookup && parseTaskId(lookup.id, state.genesis) === null) return 'absent';
-    return values.archive.reader.peek(addressOf(lookup));
-  }
-
-  *#read(address: ArchiveAddress): Coroutine<LiveRow | 'absent'> {
-    return available(yield* this.#leader.values.archive.reader.find([address])).rows.get(address) ?? 'absent';
   }
 
   #emit({ block, index, row: stored }: LiveRow): void {
