@@ -49,7 +49,7 @@ const kinds = [
   },
   { name: 'sourced', title: 'sourced from other streams', copy: (name) => ({ sources: [{ name }] }) },
 ];
-const head = ['stream', 'warns', 'deployment', "deployment with `gaps: 'skip'`"];
+const head = ['stream', 'warns', 'server restart', 'restore', 'deployment', "deployment with `gaps: 'skip'`"];
 
 const ledgerServer = withServer();
 const older = await debianServer();
@@ -229,10 +229,20 @@ async function observe(tried, fleet, server, { onTestFinished }) {
   expect(keys()).toEqual(before);
   return tried.map(({ name, title }) => {
     const [stop, skip] = [`${name}-stop`, `${name}-skip`];
-    expect([warned.has(skip), repeated[skip]], name).toEqual([false, 'repeats']);
-    for (const each of [stop, skip])
-      expect([restarted[each], restored[each]], each).toEqual(['reads all', 'reads all']);
-    return [title, warned.has(stop) ? 'yes' : 'no', deployed[stop], deployed[skip]];
+    expect([warned.has(skip), restarted[skip], restored[skip], repeated[skip]], name).toEqual([
+      false,
+      restarted[stop],
+      restored[stop],
+      'repeats',
+    ]);
+    return [
+      title,
+      warned.has(stop) ? 'yes' : 'no',
+      restarted[stop],
+      restored[stop],
+      deployed[stop],
+      deployed[skip],
+    ];
   });
 }
 

@@ -8,14 +8,7 @@ import { blocksByHeading, root, textOf } from '../../support/docs.ts';
 
 const path = 'docs/internals/charts.md';
 const drawings = new Map(
-  Object.entries(charts)
-    .filter(([name]) => name !== 'agent' && name !== 'coordinator')
-    .map(([name, machine]) => [
-      name,
-      // Mermaid labels a state with its id, so a top-level state of that name needs no declaration.
-      // The notes repeat the descriptions in the source, which `conclave graph` and the console show.
-      mermaidOf(ownChartOf(machine)).replaceAll(/^ {2}(?:state "(\w+)" as \1|note [^]*?end note)\n/gm, ''),
-    ]),
+  Object.entries(charts).map(([name, machine]) => [name, mermaidOf(ownChartOf(machine))]),
 );
 
 if (process.env['UPDATE_DOCS'] !== undefined) {

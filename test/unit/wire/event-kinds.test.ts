@@ -1,14 +1,19 @@
 /** Which kinds of events there are, and how listeners choose them. */
 import { expect, it } from 'vitest';
 import { eventKinds, eventPatternOf, fitsKind } from '../../../src/wire/views/event-kinds.ts';
-import { codeIn, textOf } from '../../support/docs.ts';
+import { codeIn, tableRows, textOf } from '../../support/docs.ts';
 
 it('docs/reference/wire.md lists every kind, and no other', () => {
-  const [, section = ''] = textOf('docs/reference/wire.md').split(
-    /^##+ (?:Events|Messages from instances)$/m,
+  const rows = tableRows(textOf('docs/reference/wire.md')).map(([kinds = '']) =>
+    kinds.split(', ').map(codeIn),
   );
-  const items = section.replaceAll(/\n +/g, ' ').matchAll(/^- ([^:\n]+)/gm);
-  const listed = [...items].flatMap(([, kinds = '']) => kinds.split(', ').map(codeIn));
+  const listed = rows
+    .flat()
+    .filter((kind) =>
+      /^(leader|agent|broker|recovery|task|work|limit|schedule|source|proposal|ballot)\.\w+$/.test(
+        kind ?? '',
+      ),
+    );
   expect(listed.sort()).toEqual([...eventKinds].sort());
 });
 
