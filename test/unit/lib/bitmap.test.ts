@@ -1,7 +1,7 @@
 /** Sets of small numbers, compared with a plain Set. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Bitmap, countOf, select, type BitmapPage } from '../../../src/lib/bitmap.ts';
+import { Bitmap, countOf, select, unionWith, type BitmapPage } from '../../../src/lib/bitmap.ts';
 import { runsOf } from '../../support/sample.ts';
 
 /** Around the edges of words and chunks, and far away. */
@@ -110,7 +110,7 @@ describe('a bitmap', () => {
   });
 });
 
-test('a union changes neither set, and copies no chunk that only the other has', () => {
+it('a union changes neither set, and copies no chunk that only the other has', () => {
   const [own, other] = [new Bitmap(), new Bitmap()];
   for (const number of [1, 2, 5_000]) own.set(number);
   for (const number of [2, 3, 2_000, 9_000]) other.set(number);
