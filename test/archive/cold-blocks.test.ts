@@ -165,7 +165,7 @@ test('doctor warns from half of the stream on, with the command and the memory o
 test('the blocks for a batch of messages are all read at once', async () => {
   const stage = await coldFleet({ settings: { snapshotLookMs: 600 * SECOND } });
   const actors = await accounts(stage, 12);
-  const { read } = StreamKeeper.prototype;
+  const read = Reflect.get(StreamKeeper.prototype, 'read');
   const reads = { now: 0, most: 0 };
   const spy = vi.spyOn(StreamKeeper.prototype, 'read').mockImplementation(function* (record) {
     reads.most = Math.max(reads.most, (reads.now += 1));
