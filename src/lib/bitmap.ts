@@ -97,19 +97,6 @@ export class Bitmap {
     }
   }
 
-  /** Sets the numbers of the other set. It shares the chunks that it lacks, so neither set may change while this one is in use. */
-  borrowAll(other: Bitmap): void {
-    for (const [index, theirs] of other.#chunks) {
-      const own = this.#chunks.get(index);
-      const words = own?.words.map((word, i) => word | (theirs.words[i] as number));
-      const chunk = words ? { words, count: words.reduce((sum, word) => sum + bitsIn(word), 0) } : theirs;
-      this.#chunks.set(index, chunk);
-      this.#count += chunk.count - (own?.count ?? 0);
-    }
-    this.#first = Math.min(this.#first, other.#first);
-    this.#last = Math.max(this.#last, other.#last);
-  }
-
   /** Clears the numbers that the other set has. */
   clearAll(other: Bitmap): void {
     for (const [index, { words }] of other.#chunks) {
@@ -195,11 +182,11 @@ export function select(sets: readonly Bitmap[], selection: BitmapPage): number[]
   return found;
 }
 
-/** The intersection of `sets`, and all of `other`. It is for reading, until `other` changes. */
+/** A new set with the intersection of `sets`, and all of `other`. */
 export function unionWith(sets: readonly Bitmap[], other: Bitmap): Bitmap {
   const union = new Bitmap();
   union.setCommon(sets);
-  union.borrowAll(other);
+  union.setCommon([other]);
   return union;
 }
 

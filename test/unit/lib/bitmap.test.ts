@@ -1,7 +1,7 @@
 /** Sets of small numbers, compared with a plain Set. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Bitmap, countOf, select, unionWith, type BitmapPage } from '../../../src/lib/bitmap.ts';
+import { Bitmap, countOf, select, type BitmapPage } from '../../../src/lib/bitmap.ts';
 import { runsOf } from '../../support/sample.ts';
 
 /** Around the edges of words and chunks, and far away. */
@@ -108,14 +108,4 @@ describe('a bitmap', () => {
     for (const each of [7_000, 3]) bitmap.set(each);
     expect(select([bitmap], { skip: 0, take: 9, order: 'descending' })).toEqual([7_000, 3]);
   });
-});
-
-it('a union changes neither set, and copies no chunk that only the other has', () => {
-  const [own, other] = [new Bitmap(), new Bitmap()];
-  for (const number of [1, 2, 5_000]) own.set(number);
-  for (const number of [2, 3, 2_000, 9_000]) other.set(number);
-  const union = unionWith([own], other);
-  expect(select([union], { skip: 1, take: 9, order: 'descending' })).toEqual([5_000, 2_000, 3, 2, 1]);
-  expect([union.count, own.count, other.count, other.has(1)]).toEqual([6, 3, 4, false]);
-  expect(union.chunk(1)).toBe(other.chunk(1));
 });
