@@ -4,6 +4,8 @@ import { spaceFinding } from '../../src/cli/doctor/check-values.ts';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { Directory } from '../../src/runtime/archive/directory.ts';
+import { EXAMINED_AT_ONCE } from '../../src/runtime/reads/indexes/run-details.ts';
+import { StorageSurvey } from '../../src/runtime/reads/storage/storage-survey.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { ArchiveStore } from '../../src/runtime/leader/values/archive-store.ts';
@@ -119,6 +121,22 @@ test('the storage, the status and a check include the cold tasks', async () => {
     instances: { checked: 1 },
   });
   expect(recalls()).toEqual([]);
+});
+
+test('storage counts a task once if it goes cold during the survey', async () => {
+  const { fleet, state, cooled } = await coldFleet();
+  await Promise.all(times(EXAMINED_AT_ONCE).map(() => fleet.submit({ type: 'unhandled' })));
+  await fleet.pause('type:account');
+  await fleet.actor(account, 'one').send('deposit');
+  await cooled();
+  const [slices, views] = [[], []];
+  const clock = { setTimeout: (next) => slices.push(next) };
+  new StorageSurvey({ state: () => state }).request(clock, (view) => views.push(view));
+  expect(views).toEqual([]);
+  await fleet.resume('type:account');
+  await cooled((await fleet.named('account', 'one').current()).id);
+  for (const next of slices) next();
+  expect(views[0].types.find(({ type }) => type === 'account').tasks).toBe(1);
 });
 
 test('a list is refused while the directory lacks a block, and never leaves its tasks out', async () => {

@@ -81,8 +81,9 @@ export class StorageSurvey {
     const state = this.#source.state();
     const capacity = capacityIn(this.#source);
     const pass = new Pass(state, this.#measured, this.#ranking);
-    while (!pass.visitSome()) yield;
+    // Before any pause, in which a task could go cold or be recalled, and so count twice or not at all.
     pass.addColdRows();
+    while (!pass.visitSome()) yield;
     this.#measured = pass.measured;
     return { ...capacity, ...breakdownOf(pass.types, capacity, this.#ranking), largest: pass.largest.rows() };
   }
