@@ -142,7 +142,7 @@ function resultsIn(report: string): Pick<Outcome, 'failed' | 'passed'> {
 /** A test name as a regular expression, in which placeholders such as `%s` match anything. */
 export function patternOf(name: string): string {
   return name
-    .split(/%[sdij]/)
+    .split(/%[sdifjoO#$]/)
     .map((literal) => RegExp.escape(literal))
     .join('.*');
 }
