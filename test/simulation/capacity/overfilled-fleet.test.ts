@@ -134,9 +134,12 @@ test.each([false, true])('a workflow imports more orders than fit (as children: 
   await fleet.pause('type:order');
   await fleet.submit({ type: 'importer', payload: { count, asChildren } });
   await pass(MINUTE);
-  const { used } = (await fleet.status()).capacity.limits[0];
+  const { capacity, tasks } = await fleet.status();
+  const { used } = capacity.limits[0];
   expect(used / keptBytesMax).toBeGreaterThan(1);
   expect(used / keptBytesMax).toBeLessThan(RESERVE_END);
+  // An importer that had finished would have freed its journal, which could hide the excess.
+  expect(tasks.byType.importer).toBe(1);
   await fleet.resume('type:order');
   await drain();
   expect(shipped.size).toBe(count);
