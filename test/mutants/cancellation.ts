@@ -35,9 +35,9 @@ export const cancellation: readonly Mutant[] = [
   },
   {
     breaks: 'retention drops an unfinished run that needs attention',
-    file: 'src/domain/retention/spared-runs.ts',
-    find: 'if (sparedRuns.size === 0) return runs;',
-    replace: 'if (sparedRuns.size >= 0) return runs;',
+    file: 'src/domain/base/ended-tasks.ts',
+    find: 'state.sparedRuns.size < SPARED_RUNS_MAX',
+    replace: 'false',
     tests: of('cancellation/unfinished', 'outlasts %o while it needs attention'),
   },
   {
