@@ -33,6 +33,7 @@ export class Inbox {
   readonly #options: InboxOptions;
   #subscription: Subscription | null = null;
   #isOpen = false;
+  #hasJoined = false;
   /** Highest term of a message received on this inbox. */
   #servedTerm = 0;
 
@@ -40,10 +41,11 @@ export class Inbox {
     this.#options = options;
   }
 
-  /** Starts answering. */
-  open(): void {
+  /** Starts answering. A leader does so even before it has joined. */
+  open(as: 'member' | 'leader'): void {
     this.listen();
     this.#isOpen = true;
+    this.#hasJoined ||= as === 'member';
   }
 
   /** Subscribes, but answers nothing until `open` is called. */
@@ -52,13 +54,13 @@ export class Inbox {
     this.#subscription ??= bus.subscribe(subjects.inbox(id), (message) => this.#receive(message));
   }
 
-  /** Unsubscribes, unless the inbox is open. */
+  /** Unsubscribes, unless this process has joined or leads. Otherwise it would hide that the former holder of its id is gone. */
   ignore(): void {
-    if (!this.#isOpen) this.close();
+    if (!this.#hasJoined && !this.#options.standing().isLeading) this.close();
   }
 
   close(): void {
-    this.#isOpen = false;
+    this.#isOpen = this.#hasJoined = false;
     this.#subscription?.close();
     this.#subscription = null;
   }

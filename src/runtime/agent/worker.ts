@@ -185,7 +185,7 @@ export class Worker {
 
   /** Call on becoming leader. Standbys probe its inbox and rely on its heartbeats, even before it has joined. */
   led(): void {
-    this.#inbox.open();
+    this.#inbox.open('leader');
     this.heartbeatTimer.restart();
   }
 
@@ -345,7 +345,7 @@ export class Worker {
   #startWorking(): void {
     this.#hasJoined = true;
     this.#joinWait?.end();
-    this.#inbox.open();
+    this.#inbox.open('member');
     this.#requests.tellIfDue();
     this.#occupancy.say();
   }

@@ -36,6 +36,26 @@ export const admissions: Behaviours = {
     expectThat(stage.member('w') === 'alive', 'w lives on');
   }),
 
+  'a restarted agent that loses the lead before it has joined gets its id at once': play(
+    {},
+    async (stage) => {
+      await withLeader(stage);
+      stage.join({ b: {} });
+      await stage.stand({ b: 'alive' });
+      const incarnationOf = () => stage.ledger.members.values().find(({ id }) => id === 'a')?.incarnation;
+      const former = incarnationOf();
+      for (const id of ['a', 'b']) stage.fleet.kill(id);
+      await stage.run(5_000);
+      for (const id of ['a', 'b']) stage.fleet.revive(id);
+      await stage.until('a leads', () => stage.node('a').isLeader);
+      stage.world.host('a').pause();
+      await stage.until('b leads', () => stage.node('b').isLeader);
+      expectThat(incarnationOf() === former, 'a has not joined');
+      stage.world.host('a').resume();
+      await stage.until('a has joined', () => incarnationOf() !== former, 8_000);
+    },
+  ),
+
   'the join timeout no longer applies once an agent has joined': play({}, async (stage) => {
     await withLeader(stage);
     stage.join({ w: { ...worker, joinTimeoutMs: 1_000 } });

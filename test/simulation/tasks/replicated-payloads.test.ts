@@ -45,7 +45,7 @@ function stage() {
       take: ({ assign }) => void taken.push(...assign.map((each) => each.payload)),
     },
   });
-  inbox.open();
+  inbox.open('member');
   const sent: string[] = [];
   portsOf(world, 'spy').bus.subscribe(subjects.inbox(agent('a')), ({ data, headers }) => {
     for (const { payload } of (decode(data, headers) as WorkMessage).assign)
