@@ -1,7 +1,7 @@
 /** Machines with `cleanupMs` and `cancelEvent`. */
 import { expect, test } from 'vitest';
 import { assign, createMachine, fromCallback, fromPromise, sendTo, setup } from 'xstate';
-import { Cancelled, defineWorkflow, type TaskHandler } from '../../src/index.ts';
+import { Cancelled, defineWorkflow, DoNotRetry, type TaskHandler } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { lenient } from '../support/lenient.ts';
@@ -53,6 +53,22 @@ test('a cancellation reaches the machine once, after earlier events, and the tas
   expect(await task.cancel()).toBe('cancelling');
   expect((await task.outcome()).status).toBe('cancelled');
   expect(log).toEqual(['used', 'cancelled', 'released', 'done']);
+});
+
+test('cancelling a failed instance names the retry after which it cleans up', async () => {
+  const refused = fromPromise(() => Promise.reject(new DoNotRetry('refused')));
+  const { type, log } = rental(graceful, { invoke: { src: refused } });
+  const { fleet, pass } = await fleetWith(type.handle());
+  const task = await fleet.submit(type);
+  expect((await task.outcome()).status).toBe('failed');
+  await expect(task.cancel()).rejects.toMatchObject({
+    code: 'ALREADY_ENDED',
+    message: expect.stringContaining('--skip'),
+  });
+  await fleet.retry(task.id, { skip: true });
+  expect(await task.cancel()).toBe('cancelling');
+  await pass(10_000);
+  expect([(await fleet.task(task.id)).status, log]).toEqual(['cancelled', ['cancelled', 'released', 'done']]);
 });
 
 test('cancelEvent needs no cleanupMs', async () => {
