@@ -9,9 +9,11 @@
 const CHUNK_BITS = 1024;
 const WORD_BITS = 32;
 const CHUNK_WORDS = CHUNK_BITS / WORD_BITS;
+const noWords: readonly number[] = Array.from({ length: CHUNK_WORDS }, () => 0);
 
 interface Chunk {
-  readonly words: Uint32Array;
+  /** Signed 32-bit integers. A typed array of this size would be allocated outside the heap, which is ten times slower. */
+  readonly words: number[];
   count: number;
 }
 
@@ -45,20 +47,28 @@ export class Bitmap {
 
   set(number: number): void {
     const index = chunkOf(number);
-    const chunk = this.#chunks.get(index) ?? this.#add(index);
-    const word = wordOf(number);
-    const before = chunk.words[word] as number;
-    const mask = maskOf(number);
-    if ((before & mask) !== 0) return;
-    chunk.words[word] = before | mask;
-    chunk.count += 1;
-    this.#count += 1;
+    this.#setIn(this.#chunks.get(index) ?? this.#add(index), number);
+  }
+
+  /** Sets each of the numbers whose mark is not 0, and resets the marks of those that were set already. */
+  setMarked(numbers: ArrayLike<number>, marks: Uint8Array): void {
+    let index = -1;
+    let chunk: Chunk | undefined;
+    for (let i = 0; i < marks.length; i += 1) {
+      if (marks[i] === 0) continue;
+      const number = numbers[i] as number;
+      if (chunk === undefined || chunkOf(number) !== index) {
+        index = chunkOf(number);
+        chunk = this.#chunks.get(index) ?? this.#add(index);
+      }
+      if (!this.#setIn(chunk, number)) marks[i] = 0;
+    }
   }
 
   /** Sets every number of the chunk with this index. */
   fill(index: number): void {
     const chunk = this.#chunks.get(index) ?? this.#add(index);
-    chunk.words.fill(0xffffffff);
+    chunk.words.fill(-1);
     this.#count += CHUNK_BITS - chunk.count;
     chunk.count = CHUNK_BITS;
   }
@@ -139,8 +149,20 @@ export class Bitmap {
     return { first: this.#first, last: this.#last };
   }
 
+  /** Returns whether the number is new. */
+  #setIn(chunk: Chunk, number: number): boolean {
+    const word = wordOf(number);
+    const before = chunk.words[word] as number;
+    const mask = maskOf(number);
+    if ((before & mask) !== 0) return false;
+    chunk.words[word] = before | mask;
+    chunk.count += 1;
+    this.#count += 1;
+    return true;
+  }
+
   #add(index: number): Chunk {
-    const chunk = this.#spare ?? { words: new Uint32Array(CHUNK_WORDS), count: 0 };
+    const chunk = this.#spare ?? { words: noWords.slice(), count: 0 };
     this.#spare = null;
     this.#chunks.set(index, chunk);
     this.#first = Math.min(this.#first, index);

@@ -114,11 +114,16 @@ export class BlockColumns {
   readonly data: Buffer;
   readonly shapes: readonly ColdShape[];
   readonly fields: readonly string[];
+  /** Finding a column reads the header of each one before it, and a scan by `where` would spend a fifth of its time on that. */
+  readonly #textsAt: number;
+  readonly #fieldsAt: number;
 
   /** It copies the data, which is usually a small part of a large buffer. */
   constructor(data: Uint8Array) {
     this.data = Buffer.allocUnsafeSlow(data.length);
     this.data.set(data);
+    this.#textsAt = columnAt(data, columnNumbers.textLength);
+    this.#fieldsAt = columnAt(data, columnNames.length);
     const at = this.at('shapeLines');
     const text = this.data.toString('utf8', bytesAt(at), bytesAt(at) + lengthAt(data, at));
     const lines = text.split('\n').map(parsedLine);
@@ -128,13 +133,13 @@ export class BlockColumns {
 
   /** The offset of a column in `data`. */
   at(name: ColumnName): number {
-    return columnAt(this.data, columnNumbers[name]);
+    return name === 'textLength' ? this.#textsAt : columnAt(this.data, columnNumbers[name]);
   }
 
   /** The offset of the kinds of a field's values, which the values follow. Null if no row has the field. */
   fieldAt(field: string): number | null {
     const place = this.fields.indexOf(field);
-    return place < 0 ? null : columnAt(this.data, columnNames.length + 2 * place);
+    return place < 0 ? null : columnAt(this.data, 2 * place, this.#fieldsAt);
   }
 
   numberAt(name: ColumnName, index: number): number {

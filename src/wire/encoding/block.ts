@@ -4,7 +4,7 @@
  * Cold rows are read at random, and inflating all of them would be most of a recall. So they are deflated in groups, with the start of the
  * first row as a preset dictionary. Such a block is `GROUPED`, and then a MessagePack list of the dictionary and the groups.
  */
-import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { ArchiveRow } from '../../domain/archive/rows.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { decodeTrusted, encodeMsgpack } from './msgpack.ts';
@@ -25,11 +25,14 @@ const DICTIONARY_BYTES_MAX = 1_024;
 const BUFFER_BYTES = 16_384;
 /** What a view of a group takes. */
 const VIEW_BYTES = 128;
+const GROUP_BUFFER_BYTES_MAX = 262_144;
 
 /** A row never changes, and is measured before it is written, recalled or merged. */
 const encodings = new WeakMap<ArchiveRow, Uint8Array>();
 /** Neighbours are often read in turn. */
 let latest: { readonly group: Uint8Array; readonly rows: Uint8Array[] } | undefined;
+/** A guess at the size of the next inflated group. If a group exceeds its buffer, zlib allocates a second one, and a third to join them. */
+let groupBytes = BUFFER_BYTES;
 
 export function encodeRow(row: ArchiveRow): Uint8Array {
   const data = encodings.get(row) ?? encodeMsgpack(row);
@@ -39,7 +42,8 @@ export function encodeRow(row: ArchiveRow): Uint8Array {
 
 export function decodeRow(data: Uint8Array): ArchiveRow {
   const row = decodeTrusted(data) as ArchiveRow;
-  encodings.set(row, data);
+  // A view would keep its whole group alive for as long as the row. That memory is outside the heap, and brings full collections forward.
+  encodings.set(row, new Uint8Array(data));
   return row;
 }
 
@@ -86,5 +90,8 @@ export function openBlock(data: Uint8Array): OpenBlock {
 }
 
 function inflated(data: Uint8Array, dictionary?: Uint8Array): Uint8Array[] {
-  return decodeTrusted(inflateRawSync(data, dictionary && { dictionary })) as Uint8Array[];
+  if (dictionary === undefined) return decodeTrusted(inflateRawSync(data)) as Uint8Array[];
+  const group = inflateRawSync(data, { dictionary, chunkSize: groupBytes });
+  groupBytes = Math.min(GROUP_BUFFER_BYTES_MAX, group.length + (group.length >> 3) + constants.Z_MIN_CHUNK);
+  return decodeTrusted(group) as Uint8Array[];
 }

@@ -5,7 +5,6 @@
 import { attempt, inLanes, type Coroutine } from '../../../coroutine.ts';
 import type { Block, LogMove } from '../../../domain/archive/archive-model.ts';
 import { describeBlock, isLiveRow } from '../../../domain/archive/blocks.ts';
-import { blocksOfKind } from '../../../domain/archive/blocks-by-kind.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
@@ -59,9 +58,15 @@ export class BlockMerger {
     for (const id of this.#full) if (!state.blocks.has(id)) this.#full.delete(id);
     const isSmall = ({ id, liveRows, record }: Block): boolean =>
       2 * liveRows <= BLOCK_ROWS_MAX && 2 * record.length <= this.#store.blockBytesMax && !this.#full.has(id);
-    const due = blocksOfKind(state, 'cold').filter(
-      (block) => (isHalfDead(block) || isSmall(block)) && !this.#keeper.damage.has(block.record),
-    );
+    const due: Block[] = [];
+    // Most blocks are cold where there are many, so a lookup of each by `blocksOfKind` would only cost more.
+    for (const block of state.blocks.values())
+      if (
+        block.kind === 'cold' &&
+        (isHalfDead(block) || isSmall(block)) &&
+        !this.#keeper.damage.has(block.record)
+      )
+        due.push(block);
     for (const blocks of Map.groupBy(due, ({ type }) => type).values())
       for (let from = 0; from < blocks.length; from += SOURCES_MAX) {
         const sources = blocks.slice(from, from + SOURCES_MAX);

@@ -43,6 +43,8 @@ import { valuesToRewrite } from '../../../domain/encryption/encryption-feature.t
 
 /** Rounds of compaction between two inspections of the stream. */
 const ROUNDS_MAX = 32;
+/** A plan visits every block. After one that finds nothing to do, the next waits this long for each: 40 s for ten million cold tasks. */
+const PLAN_PAUSE_MS_PER_BLOCK = 0.5;
 
 /** The copies of one round that the stream has acknowledged. */
 interface Moves {
@@ -70,6 +72,8 @@ export class Collector {
   readonly #keeper: StreamKeeper;
   readonly #parts: CollectorParts;
   readonly #loop: BackgroundLoop;
+  /** Monotonic time. */
+  #nextPlanAt = 0;
 
   constructor(leader: ValuesLeader, parts: CollectorParts) {
     this.#leader = leader;
@@ -143,11 +147,13 @@ export class Collector {
 
   /** Runs one round. Returns false if there was nothing to do, or the round could not be finished. */
   *#compact(): Coroutine<boolean> {
-    const [keeper, { state }] = [this.#keeper, this.#leader];
+    const [keeper, { state, options }] = [this.#keeper, this.#leader];
     const { facts } = keeper;
     if (facts === null) return false;
     const { sizes, churn } = keeper.usage;
     this.#parts.uploads.forgetExpired();
+    const now = options.clock.now();
+    if (now < this.#nextPlanAt) return false;
     const last = Math.min(facts.last, keeper.writes.sealableUpTo);
     const { recordBytes } = keeper;
     const plan = planCompaction(state, {
@@ -158,7 +164,10 @@ export class Collector {
       recordBytes,
       erase: Math.max(valuesToErase(state), valuesToRewrite(state)),
     });
-    if (plan === null) return false;
+    if (plan === null) {
+      this.#nextPlanAt = now + PLAN_PAUSE_MS_PER_BLOCK * state.blocks.size;
+      return false;
+    }
     const moves: Moves = { records: [], parts: [], archive: [], isComplete: false };
     const isStored = yield* keeper.writes.store({
       // The copies that were made before a failure are recorded too.

@@ -46,12 +46,14 @@ export class ColdMatches {
   readonly idOf: (ordinal: number) => TaskId;
   readonly #filter: ColumnFilter;
   readonly #by: string | undefined;
+  readonly #searches: boolean;
 
   constructor({ filter, by, window }: ColdSearch, idOf: ColdMatches['idOf']) {
     this.idOf = idOf;
     this.leading = window === undefined ? null : new LeadingRuns(window);
     this.#filter = new ColumnFilter(filter);
     this.#by = by;
+    this.#searches = filter.search !== undefined;
   }
 
   /** A row that was found in another block, before the two were merged, counts once. */
@@ -60,15 +62,12 @@ export class ColdMatches {
     if (mask === null) return;
     const { ordinals } = this;
     const [numbers, before] = [ordinalsIn.decode(columns.data, columns.at('ordinal')), ordinals.count];
-    for (let i = 0; i < block.rows; i += 1) {
-      if (mask[i] === OUT) continue;
-      const known = ordinals.count;
-      ordinals.set(numbers[i] as number);
-      if (ordinals.count === known) mask[i] = OUT;
-      else if (mask[i] === UNSURE) this.unsure.set(numbers[i] as number);
-    }
+    const found = block.rows === mask.length ? mask : mask.subarray(0, block.rows);
+    ordinals.setMarked(numbers, found);
     if (ordinals.count === before) return;
-    const found = mask.subarray(0, block.rows);
+    if (this.#searches)
+      for (let i = 0; i < found.length; i += 1)
+        if (found[i] === UNSURE) this.unsure.set(numbers[i] as number);
     this.#countType(
       block.type,
       ordinals.count - before,

@@ -29,7 +29,7 @@ export interface ColumnSource {
 interface Scan {
   readonly search: ColdSearch;
   readonly matches: ColdMatches;
-  /** Of the blocks that existed at its start, those that it has yet to visit. */
+  /** Of the blocks that existed at its start, those that it has yet to visit. Each is looked up when its turn comes. */
   readonly ahead: Iterator<Block, undefined>;
   /** The id of the first later block that it has yet to visit. */
   next: number;
@@ -135,12 +135,12 @@ export class ColdScans {
 
   #begin(search: ColdSearch): Scan {
     const { blocks, blocksCreated: next } = this.#state;
-    const ahead = this.#blocksOfName(search)?.values() ?? blocks.values();
+    const ahead = this.#blocksOfName(search) ?? blocks.values();
     return { search, matches: new ColdMatches(search, this.#idOf), ahead, next, usedAt: 0, waiting: [] };
   }
 
   /** The directory knows the few blocks that may have a name. Undefined if all must be scanned. */
-  #blocksOfName({ filter: { name, type } }: ColdSearch): Block[] | undefined {
+  #blocksOfName({ filter: { name, type } }: ColdSearch): Scan['ahead'] | undefined {
     if (name === undefined) return undefined;
     const [{ blocks, coldTypes }, directory] = [this.#state, this.#source.directory()];
     const addresses = (type === undefined ? [...coldTypes.keys()] : [type]).map((each) =>
@@ -150,7 +150,9 @@ export class ColdScans {
     return addresses
       .map((address) => directory.lookup(address))
       .flatMap((found) => (found.kind === 'maybe' ? found.places : []))
-      .flatMap(({ block }) => blocks.get(block) ?? []);
+      .values()
+      .map(({ block }) => blocks.get(block))
+      .filter((block) => block !== undefined);
   }
 
   readonly #idOf = (ordinal: number): TaskId =>
@@ -195,7 +197,7 @@ export class ColdScans {
   #nextBlock(scan: Scan): Block | undefined | 'none' {
     const { blocks, blocksCreated } = this.#state;
     const { value: block } = scan.ahead.next();
-    if (block !== undefined) return block.id < scan.next ? blocks.get(block.id) : undefined;
+    if (block !== undefined) return block.id < scan.next ? block : undefined;
     if (scan.next === blocksCreated) return 'none';
     scan.next += 1;
     return blocks.get(scan.next - 1);
