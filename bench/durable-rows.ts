@@ -27,7 +27,7 @@ import { atMost, type Finding } from './measures/finding.ts';
 import { httpSubmitsOf } from './measures/http-submits.ts';
 import { fanOutOf, longWorkflowOf } from './measures/long-runs.ts';
 import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measures/leader-cpu.ts';
-import { coldMachinesOf, coldSettings, idleActorsOf, idleMachinesOf } from './measures/many-actors.ts';
+import { coldInstancesOf, coldSettings, idleActorsOf, idleMachinesOf } from './measures/many-actors.ts';
 import {
   ENTRY_SERVER,
   nearLeaderOf,
@@ -174,7 +174,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   'workflow-defaults': (run, request) =>
     run.withSides({ agents: 1 }, ({ ours }) => workflowDefaultsOf(ours, request)),
   'long-workflow': (run, request) =>
-    run.withSides({ restate: {} }, (sides) => longWorkflowOf(sides, request)),
+    run.withSides(besideBoth(request), (sides) => longWorkflowOf(sides, request)),
   'fan-out': (run, request) => run.withSides({ restate: {} }, (sides) => fanOutOf(sides, request)),
   'http-submits': (run, request) =>
     run.withSides({ agents: 1 }, ({ ours }) => httpSubmitsOf(ours, run.server.url, request)),
@@ -201,7 +201,11 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     run.withSides(besideBoth(request), (sides) => idleActorsOf(sides, request)),
   'cold-statecharts': (run, request) =>
     run.withSides({ ...besideBoth(request), settings: coldSettings }, (sides) =>
-      coldMachinesOf(sides, request),
+      coldInstancesOf(sides, request, 'small'),
+    ),
+  'cold-actors': (run, request) =>
+    run.withSides({ ...besideBoth(request), settings: coldSettings }, (sides) =>
+      coldInstancesOf(sides, request, 'methods'),
     ),
   'durable-replicas': (run, request) =>
     withCluster((servers) =>

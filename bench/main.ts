@@ -229,8 +229,9 @@ async function measureFailOver({ url }: PrivateServer): Promise<readonly string[
 
 async function measureFreezes({ url }: PrivateServer): Promise<void> {
   const ours = await startConclave({ servers: url, fleet: 'frozen' });
-  add(await frozenLeaderOf(ours, scale));
-  await ours.close();
+  const rival = await ifAsked('etcd', startEtcdElection);
+  add(await frozenLeaderOf(ours, rival, scale));
+  for (const each of [ours, rival]) await each?.close();
 }
 
 async function measureLargePayload({ url }: PrivateServer): Promise<void> {

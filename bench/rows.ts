@@ -30,6 +30,7 @@ export const rows = [
   'many-statecharts',
   'many-actors',
   'cold-statecharts',
+  'cold-actors',
   'durable-replicas',
   'leader-cpu',
   'many-clients',

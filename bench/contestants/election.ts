@@ -12,6 +12,11 @@ export interface Election {
   close(): Promise<void>;
 }
 
+export interface FreezableElection extends Election {
+  /** Like `killLeader`, but the leader gets SIGSTOP, and is killed only once it has a successor. */
+  freezeLeader(): Promise<number>;
+}
+
 export interface Candidates {
   readonly name: string;
   /** A program that sends a message when it is ready, campaigns when it receives one, and sends another when it leads. */
@@ -23,7 +28,13 @@ export interface Candidates {
 }
 
 /** Resolves when one of them leads. */
-export async function electionOf({ name, program, words, count, stop }: Candidates): Promise<Election> {
+export async function electionOf({
+  name,
+  program,
+  words,
+  count,
+  stop,
+}: Candidates): Promise<FreezableElection> {
   const children = new Set<ChildProcess>();
   let leader: ChildProcess | undefined;
   let onLeader: () => void = () => undefined;
@@ -43,22 +54,25 @@ export async function electionOf({ name, program, words, count, stop }: Candidat
   const first = elected();
   for (let i = 0; i < count; i += 1) await start();
   await first;
+  const replaceLeader = async (signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> => {
+    const replaced = leader;
+    if (replaced === undefined) throw new Error('nobody leads');
+    const next = elected();
+    const ended = once(replaced, 'exit');
+    const startedAt = performance.now();
+    replaced.kill(signal);
+    await next;
+    const ms = performance.now() - startedAt;
+    replaced.kill('SIGKILL');
+    await ended;
+    children.delete(replaced);
+    await start();
+    return ms;
+  };
   return {
     name,
-    killLeader: async () => {
-      const killed = leader;
-      if (killed === undefined) throw new Error('nobody leads');
-      const next = elected();
-      const ended = once(killed, 'exit');
-      const startedAt = performance.now();
-      killed.kill('SIGKILL');
-      await next;
-      const ms = performance.now() - startedAt;
-      await ended;
-      children.delete(killed);
-      await start();
-      return ms;
-    },
+    killLeader: () => replaceLeader('SIGKILL'),
+    freezeLeader: () => replaceLeader('SIGSTOP'),
     close: async () => {
       // End all at once, or the next one would become leader and write to a closed channel.
       const ended = Array.from(children, (child) => once(child, 'exit'));

@@ -1,6 +1,6 @@
 /** Etcd's own election at its shortest lease, a second. This file has both the measuring process and the candidate. */
 import { fileURLToPath } from 'node:url';
-import { electionOf, type Election } from './election.ts';
+import { electionOf, type FreezableElection } from './election.ts';
 import { startEtcd } from './programs.ts';
 
 const ROLE = 'etcd-candidate';
@@ -8,7 +8,7 @@ const LEASE_S = 1;
 const TRIES_MAX = 10;
 
 /** Throws `Missing`. */
-export async function startEtcdElection(): Promise<Election> {
+export async function startEtcdElection(): Promise<FreezableElection> {
   const etcd = await startEtcd();
   return electionOf({
     name: `etcd ${etcd.version}, lease of ${LEASE_S} s`,

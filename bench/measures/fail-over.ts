@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Conclave } from '../contestants/conclave.ts';
 import { PROCESSES, SLOTS } from '../contestants/contestant.ts';
-import type { Election } from '../contestants/election.ts';
+import type { Election, FreezableElection } from '../contestants/election.ts';
 import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';
@@ -54,15 +54,21 @@ const LOADED_MS = 2_500;
 /** The leader stops with its connection open, while a client keeps every slot busy. Throws if any task does not complete. */
 export async function frozenLeaderOf(
   ours: Conclave,
+  rival: FreezableElection | null,
   { freezes }: { readonly freezes: number },
 ): Promise<readonly Finding[]> {
   const times: Freeze[] = [];
-  for (let i = 0; i < freezes; i += 1) times.push(await freeze(ours));
+  const rivalTimes: number[] = [];
+  for (let i = 0; i < freezes; i += 1) {
+    times.push(await freeze(ours));
+    if (rival !== null) rivalTimes.push(await rival.freezeLeader());
+  }
   const rowOf = (until: string, field: keyof Freeze): Finding =>
     findingOf({
       measure: `leader frozen under batches of ${BATCH}, until ${until}, median of ${freezes}`,
       unit: 'ms',
       ours: times.map((each) => each[field]),
+      rival: rival === null || field !== 'assignedMs' ? undefined : { name: rival.name, values: rivalTimes },
     });
   return [
     rowOf('the next has assigned a task', 'assignedMs'),

@@ -54,7 +54,7 @@ export async function placementCostOf(
   const [few, many] = [costs.get('few') ?? [], costs.get('many') ?? []];
   return [
     findingOf({
-      measure: `placing a task among ${groups} groups, beside ${FEW_GROUPS}`,
+      measure: `placing a task among ${groups} groups, compared with ${FEW_GROUPS} groups`,
       unit: 'µs',
       ours: many,
       ratios: ratiosOf(many, few),

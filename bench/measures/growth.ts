@@ -29,7 +29,7 @@ export async function assignmentsOf(
   const of = (agents: number): readonly number[] => costs.get(String(agents)) ?? [];
   return others.map((agents) =>
     findingOf({
-      measure: `an assignment among ${agents} agents, beside ${least}`,
+      measure: `an assignment among ${agents} agents, compared with ${least} agents`,
       unit: 'µs',
       ours: of(agents),
       ratios: ratiosOf(of(agents), of(least)),

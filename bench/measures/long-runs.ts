@@ -49,18 +49,18 @@ export async function fanOutOf(sides: DurableSides, pace: Pace): Promise<Finding
 }
 
 async function besideRestate(
-  { ours, restate }: DurableSides,
+  { ours, restate, releases }: DurableSides,
   pace: Pace,
   measure: string,
   run: (side: DurableContestant) => Promise<void> | undefined,
 ): Promise<readonly Finding[]> {
   const turn = async (side: DurableContestant) => ({ value: await msOf(() => run(side)), calls: 1 });
-  for (const side of [ours, restate]) if (side !== null) await run(side);
+  for (const side of [ours, restate, ...releases]) if (side !== null) await run(side);
   return compare(ours, pace, {
     measure,
     unit: 'ms',
     turn,
-    beside: [{ rival: restate, target: atMost(0.5) }],
+    beside: [{ rival: restate, target: atMost(0.5) }, ...releases.map((rival) => ({ rival }))],
   });
 }
 

@@ -80,8 +80,15 @@ export async function idleActorsOf(sides: DurableSides, pace: Pace): Promise<rea
 }
 
 /** The fleets must have `coldSettings`. */
-export async function coldMachinesOf(sides: DurableSides, pace: Pace): Promise<readonly Finding[]> {
-  const { rate } = await populate(sides, pace, 'small');
-  const what = `requests to ${pace.actors} cold statecharts`;
-  return rate({ what, order: 'atRandom' });
+export async function coldInstancesOf(
+  sides: DurableSides,
+  pace: Pace,
+  kind: 'small' | 'methods',
+): Promise<readonly Finding[]> {
+  const { rate } = await populate(sides, pace, kind);
+  const what =
+    kind === 'methods'
+      ? `calls to ${pace.actors} cold actors`
+      : `requests to ${pace.actors} cold statecharts`;
+  return rate({ what, order: 'atRandom', besideRestate: atLeast(1) });
 }

@@ -4,7 +4,8 @@ import { isRate, type Finding } from '../measures/finding.ts';
 import { rounded, type Spread } from '../measures/figures.ts';
 import { summaryRows } from '../rows.ts';
 
-const headings = ['measure', 'unit', 'ours', 'rival', 'limit', 'ratio'];
+const FLOOR = 'NATS alone';
+const headings = ['measure', 'unit', 'ours', 'rival', FLOOR, 'ratio'];
 
 export interface Report {
   readonly findings: readonly Finding[];
@@ -33,7 +34,7 @@ export function summaryOf(report: Report): string {
 
 /** The table of rows that have one to themselves, such as `actors`. The report must have only their findings. */
 export function actorTableOf(report: Report): string {
-  const withoutLimit = (cells: readonly string[]) => cells.filter((_, i) => headings[i] !== 'limit');
+  const withoutLimit = (cells: readonly string[]) => cells.filter((_, i) => headings[i] !== FLOOR);
   return [
     tableOf(withoutLimit(headings), published(report.findings).map(rowOf).map(withoutLimit)),
     originOf(report),
@@ -136,10 +137,15 @@ function rowOf(finding: Finding): readonly string[] {
     measure,
     unit,
     `${said(ours)}${rangeOf(spread.ours)}`,
-    rival === null ? '' : `${said(rival)}, ${name ?? ''}`,
+    rival === null ? '' : `${said(rival)}, ${withoutVersions(name ?? '')}`,
     limit === null ? '' : `${said(limit)}${share}`,
     ratioOf(finding),
   ];
+}
+
+/** The list of contestants has those, and their databases. The number of our own release is its name. */
+function withoutVersions(name: string): string {
+  return isReleaseName(name) ? name : name.replace(/ \d+\.\d+\.\d+( on (Redis|PostgreSQL) [\d.]+)?/, '');
 }
 
 function rangeOf(spread: Spread | null): string {
