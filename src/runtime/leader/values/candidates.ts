@@ -57,8 +57,8 @@ export class Candidates {
     const tasks = state.tasks.uncompressed();
     for (const task of tasks) this.#queued(task);
     for (const task of tasks) this.#noteFailure(task);
-    for (const task of tasks.filter(mayIdle).sort((a, b) => sinceOf(a) - sinceOf(b)))
-      this.look(task, sinceOf(task));
+    const idle = tasks.filter(mayIdle).map((task) => ({ task, since: sinceOf(task) }));
+    for (const { task, since } of idle.sort((a, b) => a.since - b.since)) this.look(task, since);
   }
 
   /** The saved values that an active task may keep in memory. */
