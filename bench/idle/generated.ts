@@ -12,7 +12,7 @@ import { ask } from '../processes.ts';
 import { device, install, nameOf, VARIANTS } from './devices.ts';
 import { heldBytesOf, LANES, patient, reportBroker } from './settings.ts';
 
-const [GENERATED, RANDOM_CALLS] = [scaled(10_000_000), scaled(200_000)];
+const [GENERATED, RANDOM_CALLS] = [scaled(10_000_000), scaled(60_000)];
 const GIB = 1_024 * MIB;
 const filling: AgentSettings = { ...patient, ledgerKeptMs: 0 };
 const usual: AgentSettings =

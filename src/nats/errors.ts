@@ -192,7 +192,7 @@ export function connectError(cause: unknown, servers: readonly string[]): Concla
   const help = 'start one with `conclave up` or `nats-server -js`, or pass the address of a running server';
   return new ConclaveError(
     'NO_NATS',
-    `no NATS server answers at ${where} (${code || reasonOf(cause)}); ${help}`,
+    `no NATS server responds at ${where} (${code || reasonOf(cause)}); ${help}`,
     {
       cause,
     },

@@ -93,7 +93,7 @@ test('a cancellation passes `cleanup` on to the leader, which refuses it beside 
     await fetch(`${tasks}/${id}?force=true&cleanup=true`, { method: 'DELETE' }),
     await fetch(`${tasks}/cancel`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body }),
   ];
-  for (const each of responses) expect(await each.text()).toContain('must not be given with');
+  for (const each of responses) expect(await each.text()).toContain('cannot be combined with');
   expect(await call('cancel_task', { id, cleanup: true })).toEqual({ id, status: 'cancelled' });
 });
 

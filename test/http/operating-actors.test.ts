@@ -70,7 +70,7 @@ test('the command shows reminders, calls and rejected actors, and names actors a
   expect(dryRun).toMatch(
     /1 actor would be discarded; 1 task would lose unread calls or messages \(1 account\)$/,
   );
-  expect(hint).toContain('give that number as --call, with --skip');
+  expect(hint).toContain('pass that number as --call, with --skip');
   expect(ended).toContain(`call 1 of actor account alice (${id}) has ended`);
   expect(option).toContain('send with --or-start');
 
@@ -85,7 +85,7 @@ test('the command shows reminders, calls and rejected actors, and names actors a
   expect(groups[0].rejected.latest).toMatchObject([{ task_id: id, name: 'alice', call: 3 }]);
 
   await expect(alice.call('spoil')).rejects.toThrow('has failed');
-  expect(await refusal('delete', id)).toContain('give force');
+  expect(await refusal('delete', id)).toContain('pass force');
   expect((await post(`${id}/delete`, {})).status).toBe(409);
   expect(await command('cancel', id, '--force', '--dry-run')).toContain(
     'the state of this actor is discarded',

@@ -92,7 +92,7 @@ test.each(ours.filter(([name]) => name !== 'backup'))(
     const words = typeof command === 'string' ? command.split(' ') : command;
     const files = Object.fromEntries([...mounts, ...tokens]);
     const ended = await runWithoutNats({ words, env: environment, files });
-    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server responds') });
   },
 );
 

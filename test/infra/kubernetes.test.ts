@@ -87,7 +87,7 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
       '/tokens/http-tokens.json': scratch.tokens(),
     };
     const ended = await runWithoutNats({ words, env, files });
-    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server responds') });
   },
 );
 
@@ -114,7 +114,7 @@ test('only the Job creates a ledger, and applying the folder does not run it', a
     env: environmentOf(container, {}, dataOf),
     files: {},
   });
-  expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+  expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server responds') });
 });
 
 describe('a terminating agent', () => {
@@ -128,7 +128,7 @@ describe('a terminating agent', () => {
   test('is drained first, by a valid command with a short enough timeout', async () => {
     expect([shell, option, name, ...words.slice(0, 2)]).toEqual(['sh', '-c', 'conclave', 'drain', 'agent-0']);
     const ended = await runWithoutNats({ words, env, files: {} });
-    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server responds') });
   });
 
   test('has enough time to drain and leave', () => {

@@ -54,7 +54,7 @@ test.each(units.filter((name) => /^conclave-(?!backup)/.test(name)))(
       '/etc/conclave/http-tokens.json': scratch.tokens(),
     };
     const ended = await runWithoutNats({ words, env, files });
-    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server responds') });
   },
 );
 

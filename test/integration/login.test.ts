@@ -250,7 +250,7 @@ describe('unusable options are refused before connecting, naming the option and 
     [{ nkey: mangled }, "nkey must hold a user's seed (SU…)"],
     [{ nkey: file('bad.nk', mangled) }, "bad.nk, which does not hold a user's seed (SU…)"],
     [{ jwt }, 'jwt needs its matching nkey'],
-    [{ user: 'ada', token: 'x' }, 'user must not be given with token'],
+    [{ user: 'ada', token: 'x' }, 'user cannot be combined with token'],
     [{ pass: 'x' }, 'pass needs a user'],
     [
       { tls: { caFile: '/nowhere.pem' } },
@@ -261,7 +261,7 @@ describe('unusable options are refused before connecting, naming the option and 
       'bad.pem, which cannot be used (it contains no certificate)',
     ],
     [{ tls: { caFile: file('cr.pem', '-----BEGIN CERTIFICATE-----\rAA\r') } }, 'LF or CRLF'],
-    [{ tls: { certFile: file('only.pem', 'x') } }, 'tls.keyFile must be given with tls.certFile'],
+    [{ tls: { certFile: file('only.pem', 'x') } }, 'tls.keyFile must be set together with tls.certFile'],
     [{ jetstreamDomain: 'a.b' }, 'jetstreamDomain must be the name of a JetStream domain'],
   ];
   test.each(bad.map(([login, message]) => ({ login, message })))('$message', async ({ login, message }) => {

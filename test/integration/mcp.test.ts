@@ -236,8 +236,8 @@ test('invalid options are refused at startup', async () => {
   const bad = [
     [['--allow', 'everything'], /allow must be one of submit, send, call, propose, vote, cancel/],
     [['--allow', 'cancel=scan'], /allow must be one of/],
-    [['--allow', 'vote'], /voter and --allow vote must be given together/],
-    [['--voter', 'grace'], /voter and --allow vote must be given together/],
+    [['--allow', 'vote'], /voter and --allow vote must be set together/],
+    [['--voter', 'grace'], /voter and --allow vote must be set together/],
   ] as const;
   for (const [words, message] of bad) {
     const { exitCode, stderr, stdout } = await conclave(['mcp', '--servers', nats().url, ...words]);

@@ -62,7 +62,7 @@ console.log(echoed, await waiting.result());
 await bob.leave();
 `;
 
-const denoFlags = /\| Deno +\| Run with `([^`]+)`/.exec(manual('reference/sdk.md'))?.[1]?.split(' ') ?? [];
+const denoFlags = /\*\*Deno\*\*: Run with `([^`]+)`/.exec(manual('reference/sdk.md'))?.[1]?.split(' ') ?? [];
 
 test('a fleet runs on Deno, with and without TLS', async ({ skip, signal }) => {
   const runtime = (await deno('2.9')) ?? skip();

@@ -304,7 +304,7 @@ test.each([
   [{ call: 0 }, 'INVALID', 'call'],
   [{ call: '2' }, 'INVALID', 'call'],
   [{ call: 2, skip: false }, 'INVALID', 'call needs `skip`'],
-  [{ call: 2, from: 'reserve' }, 'INVALID', 'must not be given with `from`'],
+  [{ call: 2, from: 'reserve' }, 'INVALID', 'cannot be combined with `from`'],
   [{}, 'CONFLICT', 'to drop its call 2 (method)'],
 ])('%o is refused', async (options, code, text) => {
   const { id, fleet, events } = await blockedBy(hang);

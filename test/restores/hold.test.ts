@@ -100,7 +100,7 @@ describe('cancelling a run that has begun', () => {
     await expect(site.fleet.cancel(id)).rejects.toMatchObject(refusal);
     for (const dryRun of [true, false])
       await expect(site.fleet.cancelMany({ type: 'order' }, { dryRun })).rejects.toMatchObject(refusal);
-    await expect(site.fleet.cancel(id, { force: true, cleanup: true })).rejects.toThrow('must not be given');
+    await expect(site.fleet.cancel(id, { force: true, cleanup: true })).rejects.toThrow('cannot be combined');
     expect(await fresh.cancel()).toBe('cancelled');
     await site.resume();
     expect(await site.fleet.cancel(id)).toBe('cancelling');

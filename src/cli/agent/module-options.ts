@@ -34,7 +34,7 @@ export function optionsOfModule(exported: (name: string) => unknown): ModuleOpti
     if (!optionNames.some((each) => each === name))
       problems.push({
         field: `agentOptions.${name}`,
-        message: `must be removed: a module gives only ${optionNames.join(', ')}; other options come from flags or the configuration`,
+        message: `must be removed: a module sets only ${optionNames.join(', ')}; other options come from flags or the configuration`,
       });
   for (const name of ['around', 'onLog'])
     if (exported(name) !== undefined && options[name] === undefined)

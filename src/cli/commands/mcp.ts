@@ -66,7 +66,7 @@ async function mcp(options: Options, command: Command): Promise<void> {
 function grantsOf({ allow = [], approval = false, voter }: Options): Grants {
   const may = new Set(allow.map(({ operation }) => operation));
   if (may.has('vote') !== (voter !== undefined))
-    throw invalidField('voter', 'and --allow vote must be given together: the model cannot choose who votes');
+    throw invalidField('voter', 'and --allow vote must be set together: the model cannot choose who votes');
   const typesFor = (wanted: Allowed['operation']): readonly string[] | '*' => {
     const given = allow.filter(({ operation }) => operation === wanted);
     return given.some(({ types }) => types === null) ? '*' : given.flatMap(({ types }) => types ?? []);

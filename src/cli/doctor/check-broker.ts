@@ -59,7 +59,7 @@ function roundTrip(ms: number, { settings }: Diagnostics): Finding {
   const found = `${ms.toFixed(1)} ms round trip to the server`;
   if (ms < settings.probeIntervalMs / 2) return ok('round trip', found);
   const { probeIntervalMs } = settings;
-  const advice = `use a closer server, or raise probeIntervalMs (${probeIntervalMs}), the time that a leader has to answer a probe`;
+  const advice = `use a closer server, or raise probeIntervalMs (${probeIntervalMs}), the time that a leader has to reply to a probe`;
   return warning('round trip', found, advice);
 }
 

@@ -34,4 +34,4 @@ export function worstOf(findings: readonly Finding[]): Severity {
 }
 
 /** The advice after `NO_KEY`, which is no sign of damage. */
-export const GIVE_KEYS = "give this command the fleet's encryptionKeys";
+export const GIVE_KEYS = "pass the fleet's encryptionKeys to this command";

@@ -144,7 +144,7 @@ export function shortLivedKeys(
       : [
           `messages to \`${worst.type}\``,
           'a new message',
-          'give a key only to messages that may be sent again',
+          'pass a key only with messages that may be sent again',
         ];
   const others =
     losses.length === 1 ? '' : `, and those of ${counted(losses.length - 1, 'other type')} less than 3 days`;

@@ -44,10 +44,10 @@ export function bulkHookWarnings(
   if (outdated > 0)
     warnings.push(`this includes ${hooks(outdated)}; such a hook may undo work that has succeeded`);
   if (skipped > 0)
-    warnings.push(`this leaves out ${hooks(skipped)}; to retry such a hook, give its id or type`);
+    warnings.push(`this leaves out ${hooks(skipped)}; to retry such a hook, pass its id or type`);
   if (afterHook > 0)
     warnings.push(
-      `this leaves out ${counted(afterHook, 'task')} whose work a failure hook may undo or have undone; to retry such tasks, give despiteHook (--despite-hook)`,
+      `this leaves out ${counted(afterHook, 'task')} whose work a failure hook may undo or have undone; to retry such tasks, pass despiteHook (--despite-hook)`,
     );
   return warnings;
 }

@@ -18,10 +18,10 @@ export function warningsOfChange(name: string, before: LimitRule | undefined, af
   };
   const { running, rate } = before;
   if (running !== null && after.running === null)
-    dropped(`\`running\` (${ruleText({ running, rate: null })})`, 'to keep it, give all parts in one call');
+    dropped(`\`running\` (${ruleText({ running, rate: null })})`, 'to keep it, pass all parts in one call');
   if (rate === null) return warnings;
   const part = `\`starts\` (${rateText(rate)})`;
-  if (after.rate === null) dropped(part, 'to keep it, give all parts in one call');
+  if (after.rate === null) dropped(part, 'to keep it, pass all parts in one call');
   else if (after.rate.perMs !== rate.perMs || after.rate.counts !== rate.counts)
     dropped(`its earlier ${part}`, 'to have both rates, set one of them on a group or a capability');
   return warnings;
@@ -47,6 +47,6 @@ export function warningsOfCosts(state: FleetState, name: string): string[] {
       ? `fail unless it is raised or removed within ${duration(endsAt - state.at)} (limitGraceMs), those with a deadline sooner, and new ones fail at once`
       : 'fail';
   return [
-    `the limit ${name} of ${rateText(limit.rate)} is below the cost of at least ${counted(costly.length, 'open task')} (up to ${costMax}); such tasks ${effect}; to ignore costs, give it counts: 'tasks'`,
+    `the limit ${name} of ${rateText(limit.rate)} is below the cost of at least ${counted(costly.length, 'open task')} (up to ${costMax}); such tasks ${effect}; to ignore costs, set counts: 'tasks' on it`,
   ];
 }

@@ -47,7 +47,7 @@ export class ShortLivedNames implements OnceNames {
     const isOfStream = limit === 'valueStreamBytesMax';
     const also =
       others.length === 0 ? '' : `, and those of ${counted(others.length, 'other type')} less than 3 days`;
-    const keepLess = 'give a shorter keepMs to the runs that need not last';
+    const keepLess = 'set a shorter keepMs on the runs that need not last';
     return {
       subject: type,
       count: others.length + 1,

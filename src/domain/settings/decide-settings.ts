@@ -29,7 +29,7 @@ export function decideSettings(context: DecisionContext, offer: SettingsOffer): 
     const remedy =
       listed === ''
         ? ''
-        : `; the fleet has stored ${listed}: give other values, or use \`conclave settings reset\``;
+        : `; the fleet has stored ${listed}: set other values, or use \`conclave settings reset\``;
     return refused('INVALID', invalid(problems).message + remedy, problems);
   }
   context.emit({ type: 'settings.given', settings: values, by, since: at });

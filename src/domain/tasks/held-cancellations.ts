@@ -24,7 +24,7 @@ export function refusalOfChoice(
   if (force && cleanup)
     return {
       kind: 'refused',
-      problem: invalid([{ field: 'cleanup', message: 'must not be given with `force`' }]),
+      problem: invalid([{ field: 'cleanup', message: 'cannot be combined with `force`' }]),
     };
   if (state.hold === null || force || cleanup) return null;
   for (const task of tasks)

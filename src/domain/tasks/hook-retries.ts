@@ -72,7 +72,7 @@ export function refusalAfterHook(
   if (undone === undefined || (undone === task && mayBeOwnRetry(context, task))) return null;
   return refused(
     'CONFLICT',
-    `the failure hook of task ${undone.spec.id} is open or has begun a step, and so may undo work that a retry continues, for example by a refund; to retry all the same, give \`despiteHook\` (\`--despite-hook\`)`,
+    `the failure hook of task ${undone.spec.id} is open or has begun a step, and so may undo work that a retry continues, for example by a refund; to retry all the same, pass \`despiteHook\` (\`--despite-hook\`)`,
   );
 }
 

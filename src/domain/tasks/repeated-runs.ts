@@ -23,7 +23,7 @@ export function refusalOfRepeat(context: DecisionContext, request: TaskRequest):
   if (fixedDefaultsOf(state, type)?.once === false) return null;
   return refused(
     'ALREADY_ENDED',
-    `task ${latest.spec.id} has completed with this name and payload: give once: true to get that run, or once: false to start another`,
+    `task ${latest.spec.id} has completed with this name and payload: pass once: true to get that run, or once: false to start another`,
   );
 }
 

@@ -60,7 +60,7 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   );
   if (request.finish === true) {
     if (option !== undefined || now === true || request.askAgain === true)
-      return wrongField('finish', 'must not be given with another option');
+      return wrongField('finish', 'cannot be combined with another option');
     const obstacle = obstacleToFinishing(state, task);
     return obstacle === null ? null : refused('CONFLICT', obstacle);
   }
@@ -74,13 +74,13 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
     return wrongField(option, `must not be given, since task ${spec.id} only keeps a refused message`);
   if (call !== undefined) {
     if ((from ?? only) !== undefined || fresh === true)
-      return wrongField('call', 'must not be given with `from`, `only` or `fresh`');
-    if (request.askAgain === true) return wrongField('call', 'must not be given with `askAgain`');
+      return wrongField('call', 'cannot be combined with `from`, `only` or `fresh`');
+    if (request.askAgain === true) return wrongField('call', 'cannot be combined with `askAgain`');
     return skip === true ? null : wrongField('call', 'needs `skip`, since the call is dropped');
   }
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
-    return wrongField('only', 'must not be given with `from`, `fresh` or `skip`');
-  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with `fresh`');
+    return wrongField('only', 'cannot be combined with `from`, `fresh` or `skip`');
+  if (from !== undefined && fresh === true) return wrongField('from', 'cannot be combined with `fresh`');
   if (fresh === true && hasActorState(task))
     return wrongField(
       'fresh',
@@ -117,13 +117,13 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
 }
 
 const NO_PAUSE =
-  '; `now` ends only a pause between tries, and none from retryAfter, RetryLater or a given backoff';
+  '; `now` ends only a pause between tries, and none from retryAfter, RetryLater or an explicit backoff';
 
 function dropHint(task: Task): string {
   const current = currentCallOf(task);
   return current === null
     ? ''
-    : `; to drop its ${callLabel(current.call)}, give that number as \`call\`, with \`skip\``;
+    : `; to drop its ${callLabel(current.call)}, pass that number as \`call\`, with \`skip\``;
 }
 
 function refusalOfStep(task: Task, from: string): Refusal | null {

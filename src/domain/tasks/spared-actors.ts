@@ -19,7 +19,7 @@ export function refusalToDiscard(task: Task, change: 'cancel' | 'delete'): Refus
   const drop = `conclave retry ${id} --skip --call ${firstCallOf(task)?.number ?? 'N'} --dry-run`;
   return refused(
     'CONFLICT',
-    `task ${id} is an actor, whose state would be discarded: to drop only a call, see what \`${drop}\` would lose; to ${change} the actor, give force`,
+    `task ${id} is an actor, whose state would be discarded: to drop only a call, see what \`${drop}\` would lose; to ${change} the actor, pass force`,
   );
 }
 

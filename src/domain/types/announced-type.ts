@@ -77,7 +77,7 @@ export const typeFields: { readonly [Name in keyof Required<AnnouncedType>]: Fie
     lowerVersions: { value: 'versions', help: "the versions of the agent's other handlers for the type" },
     defaults: {
       value: 'defaults',
-      help: 'the options that its tasks get unless their submitter gives others, or `computed` if they depend on the payload',
+      help: 'the options that its tasks get unless their submitter sets others, or `computed` if they depend on the payload',
     },
     hasApproval: { value: 'flag', help: 'the type declares an approval' },
     hasFailureHook: { value: 'flag', help: 'the type has a failure hook' },

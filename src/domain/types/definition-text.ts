@@ -45,7 +45,7 @@ export function namedSchemas(schemas: TypeSchemas = {}): (readonly [string, Valu
   const { answers = {}, methods = {}, ...single } = schemas;
   return [
     ...Object.entries(single).map(([name, schema]) => [`the ${name}`, schema] as const),
-    ...Object.entries(answers).map(([name, schema]) => [`the answer to ${name}`, schema] as const),
+    ...Object.entries(answers).map(([name, schema]) => [`the reply to ${name}`, schema] as const),
     ...Object.entries(methods).map(([name, schema]) => [`the argument of ${name}`, schema] as const),
   ];
 }

@@ -4,7 +4,7 @@ import { hasFilledItsSeat, settledByPanel } from './panel.ts';
 import { offersSeat } from './seat-holders.ts';
 
 export const SEAT_NEEDS_AGENT =
-  'every agent that can fill it has another seat; add an agent, or give distinct: false';
+  'every agent that can fill it has another seat; add an agent, or set distinct: false';
 
 export function seatsWithoutOwnAgent({ members }: FleetState, proposal: Proposal): string[] {
   const { spec, ballots } = proposal;

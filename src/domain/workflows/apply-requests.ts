@@ -185,7 +185,7 @@ function tellCaller(
       ...(isExhausted && { isExhausted }),
     } as const;
     if (endBytes + valueBytes(value) <= IN_MEMORY_BYTES_MAX) return { result: value, ...end };
-    const message = `the answer of task ${id} would take its caller past ${IN_MEMORY_BYTES_MAX} bytes of unread results; make fewer requests at once`;
+    const message = `the reply of task ${id} would take its caller past ${IN_MEMORY_BYTES_MAX} bytes of unread results; make fewer requests at once`;
     return { error: { message, code: 'TOO_LARGE' }, ...end };
   });
 }

@@ -170,7 +170,7 @@ export interface TryRecord {
   readonly uncounted?: number | undefined;
   /** How many of the latest tries, in a row, were invalid requests. */
   readonly invalid?: number | undefined;
-  /** The pause is from `retryAfter` or a given backoff, and so does not end early. */
+  /** The pause is from `retryAfter` or an explicit backoff, and so does not end early. */
   readonly isFixed?: true;
   /** The pause is from `retryAfter`. */
   readonly isAsked?: true;

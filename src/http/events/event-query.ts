@@ -74,7 +74,7 @@ export function eventQueryOf(query: Readonly<Record<string, unknown>>, now: numb
     return values;
   };
   const since = listed('since', isPosition, 'must be a sequence like 12, or an id like 12.3');
-  if (since.length > 1) fields.push({ field: 'since', message: 'must be given once' });
+  if (since.length > 1) fields.push({ field: 'since', message: 'must appear only once' });
   const kinds = listed('kind', isKind, 'must be like task.completed or task.*');
   for (const kind of kinds) {
     const problem = isKind(kind) ? unknownKind(kind, publishedKinds) : null;
@@ -98,7 +98,7 @@ function indexFilterOf(
   [type, other]: readonly string[],
 ): IndexFilter | null {
   if (text === undefined) return null;
-  if (second !== undefined) throw invalidField('where', 'must be given once');
+  if (second !== undefined) throw invalidField('where', 'must appear only once');
   if (type === undefined || other !== undefined) throw invalidField('where', 'needs exactly one type');
   const where = parsedOrThrow('where', parseJson(text));
   if (!isRecord(where)) throw invalidField('where', 'must be a JSON object, such as {"site":"north"}');

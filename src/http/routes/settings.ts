@@ -32,7 +32,7 @@ export function addResetSetting(app: FastifyInstance, { reads, writes, freshKey 
     writing('admin', {
       operationId: 'resetSetting',
       tags: ['limits'],
-      summary: 'Return a setting to its default, until an agent starts that gives it',
+      summary: 'Return a setting to its default, until an agent starts that sets it',
       params: exactly({ setting }),
       response: { 200: answers('it has its default', exactly({ setting, as_of: asOf })), ...problems(409) },
     }),

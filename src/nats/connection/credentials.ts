@@ -60,7 +60,7 @@ const ways: readonly Way[] = ['authenticator', 'token', 'user', 'creds', 'nkey']
 export function libraryAuth(auth: NatsAuth): LibraryAuth {
   const [first, second] = ways.filter((way) => auth[way] !== undefined);
   if (first !== undefined && second !== undefined)
-    throw invalidField(second, `must not be given with ${first}: use one authentication method`);
+    throw invalidField(second, `cannot be combined with ${first}: use one authentication method`);
   if (auth.pass !== undefined && auth.user === undefined) throw invalidField('pass', 'needs a user');
   if (auth.jwt !== undefined && auth.nkey === undefined) throw invalidField('jwt', 'needs its matching nkey');
   const { authenticator = authenticatorOf(auth), token, user, pass } = auth;
@@ -192,7 +192,7 @@ function checkTls(tls: TlsOptions, { cert, key, ca }: TlsOptions): void {
     const [missing, there] = cert === undefined ? ['certFile', 'keyFile'] : ['keyFile', 'certFile'];
     throw invalidField(
       `tls.${missing}`,
-      `must be given with tls.${there}: a certificate and its key are both required`,
+      `must be set together with tls.${there}: a certificate and its key are both required`,
     );
   }
   if (ca !== undefined) checkPem('tls.caFile', tls.caFile, { ca });

@@ -411,7 +411,7 @@ function notCreatedText(createLedger: boolean | undefined): string {
   const [why, option] =
     createLedger === false
       ? ['createLedger is false', '']
-      : ['this server has a login or is not on loopback', ' or give `createLedger: true` (--create-ledger)'];
+      : ['this server has a login or is not on loopback', ' or set `createLedger: true` (--create-ledger)'];
   return `${why}; if the fleet is new, run \`conclave init\`${option}; otherwise check jetstreamDomain (--js-domain), or ${LEDGER_MISSING_REMEDY}`;
 }
 

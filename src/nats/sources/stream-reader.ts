@@ -268,7 +268,7 @@ class NatsStreamReader implements StreamReader {
   async #call(verb: string, body?: Json): Promise<Answer> {
     if (this.#isClosed) return this.#trouble('the reader is closed');
     if ((this.#wanted.connection as NatsConnection | undefined)?.isClosed() === true)
-      return { ...this.#trouble('the connection that was given to handle() has closed'), cause: 'closed' };
+      return { ...this.#trouble('the connection that was passed to handle() has closed'), cause: 'closed' };
     const reply = await new Promise<RequestOutcome>((resolve) => this.#request(verb, body, resolve));
     if (reply.kind === 'timeout' && reply.why !== undefined)
       return { ...this.#trouble(reply.why.replace(/\.conclave-\w+;/, '.*;')), cause: 'forbidden' };

@@ -88,7 +88,7 @@ def declaration_of(undo: object, commits: object) -> Declaration | None:
     if not callable(undo) or not _takes_one_argument(undo):
         raise invalid("undo", "must be False, or a function of one argument, as in lambda undo: release(undo.key)")
     if commits:
-        raise invalid("undo", "must not be given with commits, which forgets the undos")
+        raise invalid("undo", "cannot be combined with commits, which forgets the undos")
     return Declaration("undo", undo, captured)
 
 

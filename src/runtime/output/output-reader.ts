@@ -282,6 +282,6 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
         return;
       }
     }
-    this.#sequencer.unanswered(query, `agent ${agent} does not answer on ${subject}`);
+    this.#sequencer.unanswered(query, `agent ${agent} does not reply on ${subject}`);
   }
 }

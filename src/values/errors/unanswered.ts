@@ -6,8 +6,8 @@ import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 const texts: Readonly<Record<UnansweredReason, string>> = {
   completed: 'has completed without answering the request',
   continued: 'has continued as new without answering the request that it had accepted',
-  cancelled: 'was cancelled before it answered the request',
-  failed: 'has failed before it answered the request, which it keeps for a retry',
+  cancelled: 'was cancelled before it replied to the request',
+  failed: 'has failed before it replied to the request, which it keeps for a retry',
   skipped: 'was retried with skip, which has dropped the request',
 };
 

@@ -153,7 +153,7 @@ export const RetrySchema = Closed({
   finish: Type.Optional(
     Type.Boolean({ description: 'run the steps that a cancelled run has left undone, and go on' }),
   ),
-  dryRun: Type.Optional(Type.Boolean({ description: 'change nothing, and answer with a plan' })),
+  dryRun: Type.Optional(Type.Boolean({ description: 'change nothing, and reply with a plan' })),
   key,
 });
 export const RetryPlanSchema = Type.Object(

@@ -75,7 +75,7 @@ describe('a reader', () => {
     const task = await fleet.submit({ type: 'work' });
     await task.outcome();
     simulation.hostOf('ada').crash();
-    const reason = 'agent ada does not answer on conclave.default.backlog.ada';
+    const reason = 'agent ada does not reply on conclave.default.backlog.ada';
     expect(await read(task)).toMatchObject([{ kind: 'gap', from: 1, to: 5, reason }]);
   });
 

@@ -168,7 +168,7 @@ test('a read replica shows an agent with heartbeats but a dead inbox as suspect,
     ]);
   }
   expect(early.queries.status().reasons).toEqual([
-    'bob is suspect: it sends heartbeats, but does not answer its inbox',
+    'bob is suspect: it sends heartbeats, but does not reply on its inbox',
   ]);
   stage.world.broker.mute('bob', inbox, null);
   await stage.run(2_000);

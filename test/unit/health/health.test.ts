@@ -45,10 +45,10 @@ const cases: [string, Partial<HealthFacts>, string, string[]][] = [
   ['average below 0.7', { averageHealth: 0.6999 }, 'degraded', ['average health is 0.69, below 0.7']],
   ['a suspect', { alive: 3, suspects: ['agent_3'] }, 'degraded', ['agent_3 is suspect']],
   [
-    'an agent that does not answer its inbox',
+    'an agent that does not reply on its inbox',
     { alive: 3, deaf: ['agent_3'] },
     'degraded',
-    ['agent_3 is suspect: it sends heartbeats, but does not answer its inbox'],
+    ['agent_3 is suspect: it sends heartbeats, but does not reply on its inbox'],
   ],
   ['a dead agent', { alive: 3, dead: ['agent_4'] }, 'degraded', ['agent_4 is dead']],
   [

@@ -167,7 +167,7 @@ export function CallForm({ task, workflow }: { readonly task: Task; readonly wor
             <p>
               {hasEnded
                 ? `Call ${response.number} has ended. `
-                : `The call is stored as call ${response.number}, and has no answer yet. `}
+                : `The call is stored as call ${response.number}, and has no reply yet. `}
               <button class="inline" onClick={showOutcome}>
                 {hasEnded ? 'Show its outcome' : 'Wait for it'}
               </button>

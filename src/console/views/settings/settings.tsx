@@ -28,7 +28,7 @@ export function Settings() {
       {data !== null && (
         <ReportTable<Setting>
           title="In force"
-          note="A value holds until an electable agent gives another, or until the command “conclave settings reset” removes it."
+          note="A value holds until an electable agent sets another, or until the command “conclave settings reset” removes it."
           empty="The ledger has not stored them yet."
           columns={columns}
           rows={data.settings}

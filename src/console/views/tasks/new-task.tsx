@@ -87,7 +87,7 @@ export function NewTask({ types: used }: { readonly types: readonly string[] }) 
         {commonFields.slice(0, 1).map(optionField)}
         <Field
           name="Payload"
-          hint={(schema && outlineOf(schema)) ?? 'any JSON, given to the handler'}
+          hint={(schema && outlineOf(schema)) ?? 'any JSON, passed to the handler'}
           warning={warning}
           lines={8}
           problem={problems['payload']}

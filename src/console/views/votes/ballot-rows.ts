@@ -90,7 +90,7 @@ function rowOfSeat(
   }
   if (whyEmpty !== undefined) return { state: 'no agent', name, note: whyEmpty };
   if (hasAgent === false) return { state: 'no agent', name, note: 'no live agent can fill this seat' };
-  if (error === null) return { state: 'not voted', name, note: status === 'open' ? 'no answer yet' : '' };
+  if (error === null) return { state: 'not voted', name, note: status === 'open' ? 'no reply yet' : '' };
   return { ...rowOfError(name, error), beside: error.agent };
 }
 

@@ -393,7 +393,7 @@ function childrenText({ wake, open, children }: WorkflowState): string | null {
       ? `when all ${open} of its open children have ended`
       : `when one of its ${open} open children ends`;
   const only = [...children.values()].find(({ status }) => status === 'open');
-  if (only?.kind === 'request') return `when task ${only.id} answers its request`;
+  if (only?.kind === 'request') return `when task ${only.id} replies to its request`;
   return only?.kind === 'vote' ? 'when its vote is decided' : `when its child ${only?.id ?? ''} ends`;
 }
 

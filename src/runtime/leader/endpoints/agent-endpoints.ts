@@ -84,7 +84,7 @@ const unhandledHook = invalid([
 const unhandledSource = invalid([
   {
     field: SOURCES_HEADER,
-    message: 'must give a valid stream for each source, and `handles` must have both NAME and NAME:refused',
+    message: 'must name a valid stream for each source, and `handles` must have both NAME and NAME:refused',
   },
 ]);
 

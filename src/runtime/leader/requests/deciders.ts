@@ -74,7 +74,7 @@ function panelRules(given: Given): Rule[] {
     ...ofFleet.map((field): Rule => [
       given[field] !== undefined,
       field,
-      'must not be given with panel: each seat has one vote, and needs says how many must approve',
+      'cannot be combined with panel: each seat has one vote, and needs says how many must approve',
     ]),
     [agents === false, 'agents', 'must not be false with panel: agents fill its seats'],
     [(needs ?? majority) > panel.length, 'needs', `must be <= ${panel.length}, the number of seats`],
@@ -86,7 +86,7 @@ function panelRules(given: Given): Rule[] {
     [
       choices !== undefined && (people ?? teams) !== undefined,
       'choices',
-      'must not be given with people or teams, who can only approve or reject',
+      'cannot be combined with people or teams, who can only approve or reject',
     ],
   ];
 }

@@ -16,7 +16,7 @@ const defaultsValidator = validatorFor(DefaultsSchema);
 const wrongHeader = invalid([
   {
     field: TYPES_HEADER,
-    message: 'must give a digest of 8 to 43 letters, digits, - or _ for types in `handles`',
+    message: 'must have a digest of 8 to 43 letters, digits, - or _ for types in `handles`',
   },
 ]);
 

@@ -178,7 +178,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
       answers: changes.answers?.map(({ number, value, valueUpload: upload, typeMarks, isError }) => ({
         number,
-        value: readValue({ value, upload, typeMarks }, `the answer to message ${number}`, source),
+        value: readValue({ value, upload, typeMarks }, `the reply to message ${number}`, source),
         ...(isError && { isError }),
       })),
       accepted: changes.accepted,

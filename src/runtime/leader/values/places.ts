@@ -28,7 +28,7 @@ import { seatsFor } from '../../../domain/votes/decide-seats.ts';
 
 /** For messages: `the payload of task t-1`. */
 export function valueText({ task, field }: ReadValueMessage): string {
-  if (field === 'answer') return 'the answer to the request';
+  if (field === 'answer') return 'the reply to the request';
   if (field === 'schedule') return `the payload of schedule ${task}`;
   return field === 'workflow' ? `a saved value or message of task ${task}` : `the ${field} of task ${task}`;
 }
@@ -72,7 +72,7 @@ function recordsOfAnswer(state: FleetState, ticket: string): Verdict<readonly Re
   if (answer === undefined) return { kind: 'refused', problem: answerGone };
   const value = state.values.get(largeIn(answer.value)?.hash ?? '');
   return value === undefined
-    ? refused('CONFLICT', 'the answer to the request is not large')
+    ? refused('CONFLICT', 'the reply to the request is not large')
     : accepted(value.records);
 }
 

@@ -265,7 +265,7 @@ function checkFields(wait: InstanceWait): void {
       ? wrongAddress(wait)
       : notWithSent
           .filter((field) => wait[field] !== undefined)
-          .map((field) => ({ field, message: 'must not be given with sent' }));
+          .map((field) => ({ field, message: 'cannot be combined with sent' }));
   if (wrong.length > 0) throw invalidFields(wrong);
   if (wait.id !== undefined && wait.events === true) throw invalidField('events', 'needs a type and a name');
   if (wait.id !== undefined) return;

@@ -13,6 +13,6 @@ export function unsealedRequests(sealing: BusSealing | undefined, now: number): 
     subject,
     count,
     text: `a process without an encryption key sends its data to NATS in clear: the leader has refused ${counted(count, 'request')}, the latest on ${subject}`,
-    remedy: 'give that process encryptionKeys or CONCLAVE_ENCRYPTION_KEYS',
+    remedy: 'on that process, set encryptionKeys or CONCLAVE_ENCRYPTION_KEYS',
   };
 }

@@ -23,7 +23,7 @@ interface AskingReplica {
 
 /** How long a query waits for the replica to apply the recall of its run. */
 const RECALL_WAIT_MS = 2_000;
-const deposed = problem('NO_LEADER', 'only a former leader has answered for the archive; retry later');
+const deposed = problem('NO_LEADER', 'only a former leader has replied for the archive; retry later');
 const behind = problem('TIMEOUT', 'the task has left the archive, and this server lags behind; retry later');
 
 /** The leader's answer. Run it through `cold.complete`. */

@@ -71,7 +71,7 @@ export function wrongSelection(message: AnyBulkMessage, change: BulkChange): Pro
   if (ids === undefined && !hasFilter && all !== true)
     return invalid([{ field: 'all', message: 'must be true if all tasks are meant; else say which' }]);
   if (now === true && askAgain === true)
-    return invalid([{ field: 'now', message: 'must not be given with `askAgain`' }]);
+    return invalid([{ field: 'now', message: 'cannot be combined with `askAgain`' }]);
   // A cancellation takes failed runs only if it selects that status.
   const allowed = [...statusesOf(message, change), ...(change === 'cancel' ? ['failed'] : [])];
   if (status === undefined || allowed.includes(status)) return null;
@@ -180,7 +180,7 @@ function unreadPayload(cold: ColdMatches | null): Problem | null {
 }
 
 function refusalToSearch(id: TaskId): Problem {
-  const message = `cannot select for a change, since the payload of task ${id} is in the value stream; list the tasks with this search, and give their ids`;
+  const message = `cannot select for a change, since the payload of task ${id} is in the value stream; list the tasks with this search, and pass their ids`;
   return invalid([{ field: 'search', message }]);
 }
 

@@ -54,7 +54,7 @@ export function wrongAddress({ id, type, name }: Addressed): FieldProblem[] {
   if (id !== undefined)
     return (type ?? name) === undefined
       ? []
-      : [{ field: 'id', message: 'must not be given with type or name' }];
+      : [{ field: 'id', message: 'cannot be combined with type or name' }];
   if (type === undefined && name === undefined)
     return [{ field: 'id', message: 'is required, unless type and name are given' }];
   if (type === undefined) return [{ field: 'type', message: 'is required with name' }];

@@ -63,7 +63,7 @@ export const undoMistakes = {
 export function declarationOf({ undo, commits, [ownRole]: own }: Options): Declaration | undefined {
   if (typeof undo === 'function') {
     if (commits === true)
-      throw invalidField('undo', 'must not be given with commits, which forgets the undos');
+      throw invalidField('undo', 'cannot be combined with commits, which forgets the undos');
     return { role: 'undo', undo, mayHaveActed: false };
   }
   const role = own ?? (commits === true ? 'commits' : undo === false ? 'none' : undefined);
@@ -74,7 +74,7 @@ export function declarationOf({ undo, commits, [ownRole]: own }: Options): Decla
 export function declarationOfWait(options: Options): Declaration | undefined {
   const declared = declarationOf(options);
   if (options.signal !== undefined && declared !== undefined && declared.role !== 'none')
-    throw invalidField('signal', `must not be given with ${declared.role}, which needs the outcome`);
+    throw invalidField('signal', `cannot be combined with ${declared.role}, which needs the outcome`);
   return declared;
 }
 

@@ -52,7 +52,7 @@ export function checkedStepOptions(options: StepOptions): StepOptions {
   if (atMostOnce === true && (options.retries ?? options.retryAfter) !== undefined)
     throw invalidField(
       options.retries === undefined ? 'retryAfter' : 'retries',
-      'must not be given with atMostOnce, which allows one try',
+      'cannot be combined with atMostOnce, which allows one try',
     );
   return options;
 }
