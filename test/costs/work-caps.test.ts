@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { root } from '../support/docs.ts';
 
 /** An operation may take this much more than is recorded. */
 const HEADROOM = 0.03;
@@ -40,4 +41,14 @@ describe.each(['task', 'workflow', 'call', 'vote'])('a %s', (operation) => {
   test.runIf(hasWidePointers && engine in recorded.bytes)('stays within its cap of allocated bytes', () => {
     expectNear(counted.bytes[engine][operation], recorded.bytes[engine][operation]);
   });
+});
+
+test('loading the package does not make V8 keep a built-in prototype as a slow dictionary', async () => {
+  const program = `
+    for (const file of fs.globSync('dist/lib/part-*.cjs')) require(path.resolve(file));
+    const isSlow = ({ prototype }) => !%HasFastProperties(prototype);
+    fs.writeSync(1, [String, Array, Object, Map, RegExp, Promise].filter(isSlow).map(({ name }) => name).join());
+    process.exit(0);`;
+  const { stdout } = await execa(process.execPath, ['--allow-natives-syntax', '-e', program], { cwd: root });
+  expect(stdout).toBe('');
 });

@@ -23,6 +23,16 @@ export const tasks: readonly Mutant[] = [
     ),
   },
   {
+    breaks: 'a former leader that has not joined hides that the holder of its id is gone',
+    file: 'src/runtime/agent/inbox.ts',
+    find: "this.#hasJoined ||= as === 'member';",
+    replace: 'this.#hasJoined = true;',
+    tests: of(
+      'simulation/fleet/fleet',
+      'a restarted agent that loses the lead before it has joined gets its id at once',
+    ),
+  },
+  {
     breaks: 'an agent takes work that is meant for another incarnation',
     rules: [7],
     file: 'src/runtime/agent/inbox.ts',

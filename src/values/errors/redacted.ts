@@ -13,34 +13,20 @@ export type OnRedactedUse = (field: string) => void;
 /** The stored text of each placeholder, and null for each holder that has got a `toJSON`. */
 const guarded = processWide('redacted', () => new WeakMap<object, string | null>());
 
-/** Every method of a string begins with a conversion, and so reports a use. */
-class Redacted extends String {
-  readonly #use: () => string;
-
-  constructor(text: string, onUse: () => void) {
-    super(text);
-    this.#use = () => {
-      onUse();
-      return text;
-    };
-    guarded.set(this, text);
-  }
-
-  override toString(): string {
-    return this.#use();
-  }
-
-  override valueOf(): string {
-    return this.#use();
-  }
-
-  toJSON(): string {
-    return this.#use();
-  }
-
-  [Symbol.for('nodejs.util.inspect.custom')](): unknown {
-    return withoutPlaceholder(this);
-  }
+/**
+ * Every method of a string begins with a conversion, and so reports a use. A subclass of `String` would make V8 keep `String.prototype` as
+ * a dictionary, which slows down every method of every string in the process.
+ */
+function placeholderFor(text: string, onUse: () => void): object {
+  const placeholder = Object(text) as object;
+  const use = (): string => {
+    onUse();
+    return text;
+  };
+  for (const name of ['toString', 'valueOf', 'toJSON']) defineHidden(placeholder, name, use);
+  defineHidden(placeholder, Symbol.for('nodejs.util.inspect.custom'), () => text);
+  guarded.set(placeholder, text);
+  return placeholder;
 }
 
 /** The stored text of a placeholder, without a use. Any other value stays as it is. */
@@ -64,7 +50,7 @@ export function guardRedacted(root: unknown, onUse: OnRedactedUse, isThrown: boo
       const field = isInError ? `${path}${String(key)}` : String(key);
       if (typeof value !== 'string') visit(value, `${field}.`, isInError || isError);
       else if ((isInError || isError) && key !== 'message' && isRedacted(value))
-        return new Redacted(value, () => onUse(field));
+        return placeholderFor(value, () => onUse(field));
       return value;
     };
     if (holder instanceof Map) for (const [key, value] of holder) holder.set(key, guard(value, key));

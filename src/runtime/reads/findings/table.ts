@@ -158,7 +158,10 @@ export const findingTable = {
     advice: RESTART_AGENTS,
     find: ({ suspects, deaf }, verb) => [
       ...agentsThat(suspects, `${verb('is', 'was')} suspect`),
-      ...agentsThat(deaf, `${verb('is', 'was')} suspect: it sends heartbeats, but does not reply on its inbox`),
+      ...agentsThat(
+        deaf,
+        `${verb('is', 'was')} suspect: it sends heartbeats, but does not reply on its inbox`,
+      ),
     ],
   },
   outdated_agents: {
