@@ -200,7 +200,7 @@ describe('storage', () => {
     expect(await outcomesOf([one.request({ type: 'make', bytes: 400_000 })])).toEqual(['failed']);
     expect((await task.outcome()).error).toMatchObject({
       code: 'TOO_LARGE',
-      message: expect.stringContaining('the reply has'),
+      message: expect.stringContaining('the answer has'),
     });
   });
 

@@ -189,7 +189,7 @@ test.each([
   });
   expect(await fleet.planRetry(id, { from: 'pay-1' })).toMatchObject({ total: width === 1 ? 5 : 6 });
   await expect(fleet.retry(id, { only: 'pay-2' })).rejects.toThrow(/have failed: pay-1$/);
-  await expect(fleet.retry(id, { only: 'pay-1', fresh: true })).rejects.toThrow(/only must not/);
+  await expect(fleet.retry(id, { only: 'pay-1', fresh: true })).rejects.toThrow(/only cannot be combined/);
   await pass(MINUTE);
   await fleet.retry(id, { only: 'pay-1' });
   expect(await fleet.handle(id).outcome()).toMatchObject({ status: 'completed', attempt: 2 });

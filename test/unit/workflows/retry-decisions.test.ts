@@ -147,7 +147,7 @@ describe('a retry from a step', () => {
     fleet.save(id, { values: [saved('a', { after: 0, order: 1 })] });
     fail(fleet, id, { step: 'b' });
     expect(refusal(fleet, id, { from: 'c' })).toMatch(/^INVALID: from must name .* its steps are a, b$/);
-    expect(refusal(fleet, id, { from: 'a', fresh: true })).toMatch(/^INVALID: from must not/);
+    expect(refusal(fleet, id, { from: 'a', fresh: true })).toMatch(/^INVALID: from cannot be combined/);
     retry(fleet, id, { from: 'b' });
     expect(namesOf(fleet, id)).toEqual(['a']);
   });
