@@ -12,7 +12,7 @@ const CHUNK_WORDS = CHUNK_BITS / WORD_BITS;
 const noWords: readonly number[] = Array.from({ length: CHUNK_WORDS }, () => 0);
 
 interface Chunk {
-  /** Signed 32-bit integers. A typed array of this size would be allocated outside the heap, which is ten times slower. */
+  /** Signed 32-bit integers. A typed array of this size would be allocated outside the heap, which is slow. */
   readonly words: number[];
   count: number;
 }
