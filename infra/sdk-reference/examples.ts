@@ -1,9 +1,9 @@
-/** Type-checks the examples in the doc comments. `examples/reference.ts` has the names that they use. */
+/** Type-checks the examples in the doc comments. `examples/reference/names.ts` has the names that they use. */
 import { join } from 'node:path';
 import ts from 'typescript';
 import { checker, entryPoints, moduleOf, program, root } from './declarations.ts';
 
-const scopeFile = join(root, 'examples', 'reference.ts');
+const scopeFile = join(root, 'examples', 'reference', 'names.ts');
 const options: ts.CompilerOptions = {
   ...program.getCompilerOptions(),
   customConditions: ['conclave-source'],
