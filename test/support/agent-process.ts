@@ -107,7 +107,8 @@ export function launchAgent(
     stdio: ['ignore', stdio, stdio, 'ipc'],
   });
   running.add(child);
-  const ended = once(child, 'exit').then(() => running.delete(child));
+  // Unlike `exit`, `close` comes after the last message of the process.
+  const ended = once(child, 'close').then(() => running.delete(child));
   const aborted: string[] = [];
   const life = (lives += 1);
   let problem: { readonly code: string } | null = null;
