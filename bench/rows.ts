@@ -69,6 +69,11 @@ export const summaryRows: readonly SummaryRow[] = [
   { label: 'calls to 1,000 busy actors', row: 'actors', measure: /^calls to \d+ actors, .* in flight$/ },
   { label: 'calls to 50,000 mostly idle actors', row: 'many-actors', measure: /^calls to \d+ idle actors/ },
   {
+    label: 'calls to actors that must be loaded from storage',
+    row: 'cold-actors',
+    measure: /^calls to \d+ cold actors/,
+  },
+  {
     label: 'events to 1,000 busy statecharts',
     row: 'statecharts',
     measure: /^requests to \d+ statecharts, .* in flight$/,
