@@ -85,7 +85,7 @@ test('the command and MCP work with the key, and show it nowhere', async () => {
     expect([ended.exitCode, ended.stderr]).toEqual([code, expect.not.stringContaining(OLD.slice(13, 40))]);
   }
   expect((await on(server().url, NEW, fleet)('doctor')).stdout).toMatch(
-    /^error +ledger entries: .* → .* encryptionKeys\b/m,
+    /^error +ledger entries: .* → .* encryptionKeys to this command$/m,
   );
   const args = [program, 'mcp', '--allow', 'submit=double', '--servers', server().url, '--fleet', fleet];
   const transport = new StdioClientTransport({
