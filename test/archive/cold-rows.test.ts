@@ -6,6 +6,8 @@ import { usedTasksOf } from '../../src/domain/capacity/capacity.ts';
 import { apply } from '../../src/domain/fleet/apply.ts';
 import { defineWorkflow } from '../../src/index.ts';
 import { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
+import { AnswerWaits } from '../../src/runtime/leader/waits/answer-waits.ts';
+import { InstanceWaits } from '../../src/runtime/leader/waits/instance-waits.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { Past } from '../../src/runtime/reads/past/past.ts';
 import { PastRows } from '../../src/runtime/reads/past/past-rows.ts';
@@ -37,6 +39,33 @@ test('a cold actor leaves nothing in the state, is read in place, and comes back
   expect((await fleet.status()).tasks).toMatchObject({ byStatus: { suspended: 1 }, byType: { account: 1 } });
   expect(recalls()).toHaveLength(before);
   expect(await actor.call('deposit', 2)).toBe(7);
+});
+
+test('a caller asks only once for the reply of a cold actor or machine', async () => {
+  const { fleet, coldAccount, cooled } = await coldFleet({ machines: [account.handle(), tally.handle()] });
+  const { actor } = await coldAccount('alice');
+  const instance = fleet.named(tally, 'one');
+  await instance.request({ type: 'add', number: 1 }, { orStart: { input: { mark: 7 } } });
+  await cooled((await instance.current()).id);
+  const opens = [AnswerWaits, InstanceWaits].map(({ prototype }) => vi.spyOn(prototype, 'open'));
+  expect(await actor.call('deposit', 2)).toBe(7);
+  expect((await instance.request({ type: 'add', number: 2 })).context.numbers).toEqual([1, 2]);
+  expect(opens.map(({ mock }) => mock.calls.length)).toEqual([1, 1]);
+});
+
+test('a call gets its reply although its recall takes longer than a request waits', async () => {
+  const { world, pass, coldAccount } = await coldFleet();
+  const { actor } = await coldAccount('alice');
+  const find = Reflect.get(ArchiveReader.prototype, 'find');
+  vi.spyOn(ArchiveReader.prototype, 'find').mockImplementation(function* (addresses) {
+    yield* answerTo((done) => world.after(3_000, done));
+    return yield* find.call(this, addresses);
+  });
+  const replies = [];
+  const call = actor.call('deposit').then((balance) => replies.push(balance));
+  await pass(10_000);
+  expect(replies).toEqual([6]);
+  await call;
 });
 
 test('the lookup of a cold task throws in apply, and refuses a request that has not declared it', async () => {

@@ -33,6 +33,8 @@ export interface GatedRequest {
   readonly sender: string | null;
   readonly bytes: number;
   readonly waitMs: number;
+  /** Called unless it is passed or refused at once. */
+  readonly onWaiting?: () => void;
   /** One of the two is called, unless the term ends first. */
   readonly pass: (declared: readonly Lookup[]) => void;
   readonly refuse: (why: Problem) => void;
@@ -182,6 +184,7 @@ export class Gate {
     for (const line of lines) getOrMake(this.#lines, line, () => new Set()).add(waiter);
     timeout.set(request.waitMs, () => this.#wake(waiter, beingRead));
     this.#wake(waiter, null);
+    if (this.#waiters.has(waiter)) request.onWaiting?.();
   }
 
   #remove(waiter: Waiter): void {

@@ -4,6 +4,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { InstanceWait, AnswerWait } from '../../../wire/messages/waits.ts';
 import type { AwaitedResults } from '../dispatch/awaited-results.ts';
+import { GatedSends } from './gated-sends.ts';
 import { InstanceWaits } from './instance-waits.ts';
 import { LongPolls } from './long-polls.ts';
 import { OutcomeWaits } from './outcome-waits.ts';
@@ -18,6 +19,7 @@ export class ClientWaits {
   readonly instanceSessions: WaitSessions<InstanceWait>;
   readonly answerSessions: WaitSessions<AnswerWait>;
   readonly longPolls: LongPolls;
+  readonly gatedSends = new GatedSends();
   readonly #outcomes: OutcomeWaits;
   readonly #answers: AnswerWaits;
   readonly #awaited: AwaitedResults;
@@ -32,8 +34,10 @@ export class ClientWaits {
     this.#awaited = awaited;
     this.instances = instances;
     this.outcomeSessions = new WaitSessions(leader, ({ id }, waiter) => outcomes.open(id as TaskId, waiter));
-    this.instanceSessions = new WaitSessions(leader, (wait, waiter, message) =>
-      instances.open(wait, waiter, requestQueue.limitFor(message)),
+    this.instanceSessions = new WaitSessions(
+      leader,
+      (wait, waiter, message) => instances.open(wait, waiter, requestQueue.limitFor(message)),
+      ({ sent }, open) => this.gatedSends.defer(sent, open),
     );
     const archived = new ArchivedAnswers({
       state,
@@ -43,7 +47,11 @@ export class ClientWaits {
       flush: () => this.answerSessions.flush(),
     });
     this.#answers = new AnswerWaits(state, archived);
-    this.answerSessions = new WaitSessions(leader, (wait, waiter) => this.#answers.open(wait, waiter));
+    this.answerSessions = new WaitSessions(
+      leader,
+      (wait, waiter) => this.#answers.open(wait, waiter),
+      ({ ticket }, open) => this.gatedSends.defer(ticket, open),
+    );
     this.longPolls = new LongPolls({
       clock,
       cold,

@@ -38,6 +38,9 @@ export interface SessionLeader extends Pick<AnsweringLeader, 'committer' | 'quer
 /** Starts a wait that `message` has asked for. Throws the `ConclaveError` with which the wait is refused. */
 type OpenWait<Asked> = (asked: Asked, waiter: Waiter, message: Incoming) => Subscription;
 
+/** Returns true if the wait must not be opened yet, and then calls `open` later. */
+type DeferWait<Asked> = (asked: Asked, open: () => void) => boolean;
+
 /** How long a request is held. It must be shorter than a client's timeout for one try (`TRY_MS` in caller.ts). */
 const HOLD_MS = 1_500;
 const SESSIONS_MAX = 100_000;
@@ -98,6 +101,7 @@ class Wait implements Waiter {
 export class WaitSessions<Asked> {
   readonly #leader: SessionLeader;
   readonly #open: OpenWait<Asked>;
+  readonly #defer: DeferWait<Asked> | undefined;
   readonly #sessions = new Map<string, Session>();
   /** The waits that have got a result from the speculative state since the last `flush`. */
   #uncommitted: Wait[] = [];
@@ -105,9 +109,10 @@ export class WaitSessions<Asked> {
   readonly #due = new Set<Session>();
   #started = 0;
 
-  constructor(leader: SessionLeader, open: OpenWait<Asked>) {
+  constructor(leader: SessionLeader, open: OpenWait<Asked>, defer?: DeferWait<Asked>) {
     this.#leader = leader;
     this.#open = open;
+    this.#defer = defer;
   }
 
   serve(message: Incoming, body: SessionRequest<Asked>): void {
@@ -219,12 +224,14 @@ export class WaitSessions<Asked> {
       if (known !== undefined) return;
       const wait = new Wait(session, number, format, this.#settled);
       session.waits.set(number, wait);
+      const asked = waits[i] as Asked;
+      if (this.#defer?.(asked, () => this.#openAfterReads(wait, asked, message, true)) === true) return;
       if (this.#leader.queries.cold.kept.hasArchive) {
-        this.#openAfterReads(wait, waits[i] as Asked, message);
+        this.#openAfterReads(wait, asked, message, false);
         return;
       }
       try {
-        wait.source = this.#open(waits[i] as Asked, wait, message);
+        wait.source = this.#open(asked, wait, message);
       } catch (error) {
         if (!(error instanceof ConclaveError)) throw error;
         wait.settle({ kind: 'refused', problem: problemOf(error) });
@@ -233,9 +240,9 @@ export class WaitSessions<Asked> {
   }
 
   /** Opens the wait once the archive has been read for it, which for a task in memory is at once. */
-  #openAfterReads(wait: Wait, asked: Asked, message: Incoming): void {
+  #openAfterReads(wait: Wait, asked: Asked, message: Incoming, wasDeferred: boolean): void {
     const isWanted = (): boolean => wait.stage !== 'closed' && this.#leader.phase !== 'over';
-    let isLate = false;
+    let isLate = wasDeferred;
     this.#leader.queries.cold.complete(
       () => (isWanted() ? this.#open(asked, wait, message) : null),
       (opened) => {
