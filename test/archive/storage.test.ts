@@ -105,8 +105,11 @@ describe('index records', () => {
     await compact();
     expect([shelf.contents.messages.has(last), [...state.indexRecords.keys()]]).toEqual([false, [0]]);
     await fleet.delete(ids[1]);
+    const reads = countReads(shelf);
     await compact();
     expect([[...state.indexRecords.keys()], shelf.bytes]).toEqual([[1], state.archiveBytes]);
+    const reread = [...state.blocks.values()].filter(({ record }) => reads.includes(record.sequence));
+    expect(reread).toEqual([]);
     await restart();
     expect([await repeat(0), await repeat(2)]).toEqual([ids[0], ids[2]]);
   });

@@ -1,12 +1,12 @@
 /** Writes index records, so that a process can load its directory without reading every block. It runs in the collector's loop. */
-import type { Block } from '../../../domain/archive/archive-model.ts';
+import type { Block, IndexRecord } from '../../../domain/archive/archive-model.ts';
 import { indexRecordOf } from '../../../domain/archive/index-records.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { archiveCapacity, decideEvictions } from '../../../domain/retention/archive-capacity.ts';
 import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import { Abandoned, type Coroutine } from '../../../coroutine.ts';
-import { encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
+import { Abandoned, attempt, type Coroutine } from '../../../coroutine.ts';
+import { decodeTrusted, encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
 import { rebuildSummary, summaryBytes, type IndexItem } from '../../archive/summary.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 
@@ -63,6 +63,17 @@ export class ArchiveIndexer {
     yield* this.#keeper.commit((context) => {
       if (context.state.indexRecords.has(id)) context.emit({ type: 'archive.unindexed', ids: [id] });
     });
+  }
+
+  /** Like `drop`, for a record that may be intact. The summaries that it has of current blocks are kept, so those need not be read. */
+  *replace({ id, record }: IndexRecord): Coroutine<void> {
+    const data = yield* attempt(this.#keeper.read(record));
+    const items = data instanceof Uint8Array ? (decodeTrusted(data) as IndexItem[]) : [];
+    // A view of a summary would keep the whole record in memory.
+    for (const [block, digest, summary] of items)
+      if (this.#leader.state.blocks.get(block)?.indexedIn === id)
+        this.#keep([block, digest, Buffer.from(summary)]);
+    yield* this.drop(id);
   }
 
   *#index(blocks: readonly Block[]): Coroutine<void> {

@@ -240,7 +240,11 @@ export class Collector {
       index !== undefined &&
       (index.liveBlocks < index.summaries ||
         [...state.blocks.values()].some((block) => block.indexedIn === id && hasDeadRows(block)));
-    const data = isStale ? null : yield* this.#keeper.read(record);
+    if (isStale) {
+      yield* this.#parts.indexer.replace(index);
+      return;
+    }
+    const data = yield* this.#keeper.read(record);
     if (data instanceof Uint8Array)
       moves.archive.push({ table, id, from: record.sequence, to: yield* writer.write(data) });
     else if (index === undefined) throw new Abandoned(`block ${id} cannot be read`);
