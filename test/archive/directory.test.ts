@@ -76,7 +76,9 @@ describe('the directory', () => {
     const blocks = Array.from({ length: 300 }, (_, id) => write(id, keysOf(id)));
     expect([misplaced(), directory.isSweepDue]).toEqual([[], false]);
     const { bytes } = directory;
-    for (const block of blocks.slice(0, 280)) dropRows(replica.state, block);
+    for (const block of blocks.slice(0, 100)) dropRows(replica.state, block);
+    expect(directory.isSweepDue).toBe(false);
+    for (const block of blocks.slice(100, 280)) dropRows(replica.state, block);
     expect(directory.isSweepDue).toBe(true);
     const sweep = directory.sweep();
     for (let step = 0; sweep.next().done !== true; step += 1) {

@@ -42,9 +42,10 @@ interface KnownBlock {
   readonly contents: BlockColumns | string;
 }
 
-/** A sweep visits every entry, so it waits until this share of the known blocks, and a few more, are gone. */
+/** A sweep visits every entry, so it waits until this share of the known blocks is gone. */
 const STALE_SHARE = 1 / 16;
-const STALE_BLOCKS_MIN = 16;
+/** It also allocates every shard anew, however small the table is, so it waits for this many more. */
+const STALE_BLOCKS_MIN = 256;
 /** While more blocks are missing, every miss is unknown, whatever their types. */
 const COMPARED_MAX = 256;
 /** At most: an id and a name, or a key and a ticket. */
