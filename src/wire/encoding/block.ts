@@ -7,7 +7,7 @@
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { ArchiveRow } from '../../domain/archive/rows.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { decodeTrusted, encodeMsgpack } from './msgpack.ts';
+import { decodeBinaries, decodeTrusted, encodeMsgpack } from './msgpack.ts';
 
 export interface OpenBlock {
   /** The memory that it keeps. */
@@ -15,7 +15,7 @@ export interface OpenBlock {
   encodedRowAt(index: number): Uint8Array | undefined;
 }
 
-type Groups = readonly [dictionary: Uint8Array, ...groups: Uint8Array[]];
+type Groups = [dictionary: Uint8Array, ...groups: Uint8Array[]];
 
 /** No deflated data begins with this byte. */
 const GROUPED = 0xff;
@@ -61,7 +61,7 @@ export function encodeBlock(rows: readonly ArchiveRow[]): Uint8Array {
 /** The encoded rows. The data must have matched its digest. */
 export function decodeBlock(data: Uint8Array): Uint8Array[] {
   if (data[0] !== GROUPED) return inflated(data);
-  const [dictionary, ...groups] = decodeTrusted(data.subarray(1)) as Groups;
+  const [dictionary, ...groups] = decodeBinaries(data.subarray(1)) as Groups;
   return groups.flatMap((group) => inflated(group, dictionary));
 }
 
@@ -77,7 +77,7 @@ export function openBlock(data: Uint8Array): OpenBlock {
   // The data may be a part of a larger buffer.
   const own = Buffer.allocUnsafeSlow(data.length - 1);
   own.set(data.subarray(1));
-  const [dictionary, ...groups] = decodeTrusted(own) as Groups;
+  const [dictionary, ...groups] = decodeBinaries(own) as Groups;
   return {
     bytes: own.length + VIEW_BYTES * groups.length,
     encodedRowAt(index) {
@@ -90,8 +90,8 @@ export function openBlock(data: Uint8Array): OpenBlock {
 }
 
 function inflated(data: Uint8Array, dictionary?: Uint8Array): Uint8Array[] {
-  if (dictionary === undefined) return decodeTrusted(inflateRawSync(data)) as Uint8Array[];
+  if (dictionary === undefined) return decodeBinaries(inflateRawSync(data));
   const group = inflateRawSync(data, { dictionary, chunkSize: groupBytes });
   groupBytes = Math.min(GROUP_BUFFER_BYTES_MAX, group.length + (group.length >> 3) + constants.Z_MIN_CHUNK);
-  return decodeTrusted(group) as Uint8Array[];
+  return decodeBinaries(group);
 }

@@ -114,6 +114,11 @@ export function decodeTrusted(data: Uint8Array): unknown {
   return hasProtoKey ? withObjects(lossless.unpack(data)) : packr.unpack(data);
 }
 
+/** `decodeTrusted` for a list of binaries. It has no keys, so it need not be searched for one. */
+export function decodeBinaries(data: Uint8Array): Uint8Array[] {
+  return packr.unpack(data) as Uint8Array[];
+}
+
 /** Converts every `Map` to an object. `fromEntries` defines properties, so no key can change a prototype. */
 function withObjects(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withObjects);
