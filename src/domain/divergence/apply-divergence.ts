@@ -54,7 +54,8 @@ export function settleDivergence(state: FleetState, task: Task, event: LedgerEve
 
 /** A commit shows that the attempt follows the records. It may yet diverge, so the task remembers who has declined it until it ends. */
 export function noteFollowed(state: FleetState, { id, commit }: EventOf<'task.saved'>): void {
-  if (commit === undefined || !state.diverged.has(id)) return;
+  // Even a lookup in an empty map hashes the id, which nothing else in this event needs.
+  if (commit === undefined || state.diverged.size === 0 || !state.diverged.has(id)) return;
   changeWorkflow(state, present(state.tasks.get(id), 'task ', id), (durable) => {
     countCleanupFromNow(state, durable);
     durable.divergence = { ...present(durable.divergence, 'divergence'), isFollowed: true };
