@@ -6,7 +6,12 @@ import { connect } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ConclaveError, connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { startCalloutServer, type CalloutServer, type Manner } from '../support/auth-callout.ts';
+import {
+  startCalloutServer,
+  untilAnswered,
+  type CalloutServer,
+  type Manner,
+} from '../support/auth-callout.ts';
 import { patientSettings } from '../support/patient-settings.ts';
 
 const fleet = 'called';
@@ -21,10 +26,12 @@ beforeAll(async () => {
     dot: 'agent',
     shop: 'client',
   });
-  await join('ada');
-  await join('cas');
+  await untilAnswered(() => join('ada'));
+  await untilAnswered(() => join('cas'));
   const inboxPrefix = `_INBOX_client.${fleet}.shop`;
-  client = await connectFleet({ ...callout.login('shop'), fleet, inboxPrefix, log: silentLog });
+  client = await untilAnswered(() =>
+    connectFleet({ ...callout.login('shop'), fleet, inboxPrefix, log: silentLog }),
+  );
 });
 
 afterAll(async () => {
@@ -94,7 +101,7 @@ test('while the service is down, new logins fail and existing connections work',
   } finally {
     await callout.up();
   }
-  const dot = await join('dot');
+  const dot = await untilAnswered(() => join('dot'));
   await dot.leave();
 });
 

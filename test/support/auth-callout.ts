@@ -49,6 +49,22 @@ interface Asked {
 }
 
 const TIMEOUT_S = 1;
+
+/**
+ * The service runs in the test's process, so it misses the server's timeout whenever that process is busy for as long. This repeats a
+ * login that has failed only after that timeout. Any quicker refusal is thrown.
+ */
+export async function untilAnswered<T>(login: () => Promise<T>): Promise<T> {
+  for (;;) {
+    const startedAt = performance.now();
+    try {
+      return await login();
+    } catch (error) {
+      if (performance.now() - startedAt < TIMEOUT_S * 1_000) throw error;
+    }
+  }
+}
+
 const passwordOf = (name: string): string => `password-of-${name}`;
 
 export async function startCalloutServer(
