@@ -68,6 +68,21 @@ test.for(Object.entries(loops).slice(0, -1))(
   },
 );
 
+test('a retry helper stops, although its last try is outside its loop', async () => {
+  const s = await shop();
+  const task = await s.begin(async (_, { step }) => {
+    const book = () => step('book', ({ signal }) => s.slow(20 * SECOND, signal).then(() => s.note('book')));
+    for (let tries = 1; tries < 3; tries += 1)
+      try {
+        return await book();
+      } catch {
+        // It tries again.
+      }
+    return book();
+  });
+  expect(await s.cancel(task)).toBe('cancelled');
+});
+
 test('a run ends where its loop comes round after other work, and begins no further order', async () => {
   const s = await shop();
   const task = await s.begin(async (_, { step, sleep }) => {

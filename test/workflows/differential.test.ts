@@ -29,6 +29,8 @@ const CLEANUP_SEEDS = [10747, 14003];
 const TIE_SEEDS = [16880, 18844];
 /** A plain timer leads to a step while a `save` waits for a new leader. */
 const SLOW_SAVE_SEEDS = [41293];
+/** A retry helper swallows `Cancelled`, and makes its last try from another line. */
+const LAST_TRY_SEEDS = [74];
 /** They run without `laterFeatures`, which would change the timing for which they were chosen. */
 const CHOSEN_SEEDS = [...RACE_SEEDS, ...CLEANUP_SEEDS, ...TIE_SEEDS, ...SLOW_SAVE_SEEDS];
 
@@ -38,7 +40,7 @@ const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
     ? range(Number(FIRST_SEED ?? FIXED_SEEDS + 1), Number(FURTHER_SEEDS))
-    : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS, ...CHOSEN_SEEDS];
+    : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS, ...LAST_TRY_SEEDS, ...CHOSEN_SEEDS];
 const allowed = parseFeatures(FEATURES);
 const tally = new Tally();
 

@@ -73,6 +73,8 @@ export class GracefulCancellation {
   #refused: RefusedSteps | undefined;
   /** The effects that have declared nothing, and that have got `Cancelled` in a saga. */
   readonly #withheld = new Set<string>();
+  /** The names that have thrown `Cancelled` again. Nothing records that, so a replay would give them the record of a later use. */
+  #thrownAgain: Set<string> | undefined;
   #hasActed = false;
   #repeats = 0;
   #hasBegunCleanup = false;
@@ -383,8 +385,10 @@ export class GracefulCancellation {
     if (isOpenToDoubt && this.#lacksPlaces) this.#undecided.add(operation);
     else if (
       isOpenToDoubt &&
-      this.#inLoops.isBackAfterCancelled(operation, branch ?? this.#branchOf(previous))
+      (this.#thrownAgain?.has(operation.name) === true ||
+        this.#inLoops.isBackAfterCancelled(operation, branch ?? this.#branchOf(previous)))
     ) {
+      (this.#thrownAgain ??= new Set<string>()).add(operation.name);
       const hasWorked =
         previous !== undefined && this.#informed?.has(previous) === true && !previous.wasInterrupted;
       this.#refuse(operation, branch ?? this.#branchOf(previous));
